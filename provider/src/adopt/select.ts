@@ -5,6 +5,7 @@ import { indexBy, indexById } from "../model/lookup";
 import { hotStandbyCloneId } from "../model/hotStandby";
 import type { AdoptedProgram } from "./index";
 import type { Declaration, Undeclared } from "./declaration";
+import { matchesResourcePattern } from "../model/references";
 
 /**
  * Returns the names by which the user can select the object: its id, and possibly the name of its node, owner or clone.
@@ -104,12 +105,6 @@ function constrainedResources(cib: Cib, id: string): readonly string[] {
  * Returns the resources that match an rsc-pattern. A leading "!" inverts the match. An invalid pattern matches none.
  */
 function matchResourcePattern(cib: Cib, pattern: string): string[] {
-  const isInverted = pattern.startsWith("!");
   const ids = [cib.primitives, cib.groups, cib.clones].flatMap((resources) => [...resources.keys()]);
-  try {
-    const expression = new RegExp(isInverted ? pattern.slice(1) : pattern);
-    return ids.filter((id) => expression.test(id) !== isInverted);
-  } catch {
-    return [];
-  }
+return ids.filter((id) => matchesResourcePattern(pattern, id));
 }

@@ -1,8 +1,8 @@
 /** Checks whether any node could run a service that is not in the cluster yet. */
 import type { Observation } from "../cluster/observation";
 import { parseCib, type Cib } from "../model/cib";
-import { resolveMeta } from "../model/inherited";
-import { isFalse, isTrue, parsePlacement } from "../model/placement";
+import { unmanagingSettings } from "../model/inherited";
+import { parsePlacement } from "../model/placement";
 import { parseSimulatedStatus } from "../model/simulatedStatus";
 import { parseSimulatedActions } from "../model/simulatedActions";
 import { withHypotheticalService, type HypotheticalService } from "../model/hypothetical";
@@ -54,13 +54,5 @@ function withPatternRemedy(diagnostic: Diagnostic, { ids }: Cib): Diagnostic {
 
 /** Explains why the service would be unmanaged. It has no status yet, so the inherited meta attributes are read. */
 function explainUnmanaged({ placement, now }: Evidence, id: string): string[] {
-  for (const [name, makesUnmanaged] of [
-    ["is-managed", isFalse],
-    ["maintenance", isTrue],
-  ] as const) {
-    const setting = resolveMeta(placement, id, name, now);
-    if (setting && makesUnmanaged(setting.value))
-      return [`${setting.holder} sets ${name}=${setting.value}, so Pacemaker neither starts nor stops it`];
-  }
-  return [];
+return unmanagingSettings(placement, id, now).slice(0, 1).map(([name, { holder, value }]) => `${holder} sets ${name}=${value}, so Pacemaker neither starts nor stops it`);
 }

@@ -1,5 +1,5 @@
 /** Resolves a resource's meta attribute through its template, its parents and the resource defaults. */
-import { sortSetsByPrecedence, type Placement, type PlacedObject } from "./placement";
+import { sortSetsByPrecedence, resolvedChildren, isTrue, isFalse, type Placement, type PlacedObject } from "./placement";
 import { evaluateRule } from "./rule";
 import { child, children, type XmlElement } from "./xml";
 import { agentOf } from "./cib";
@@ -67,20 +67,13 @@ export function resolveMeta(placement: Placement, id: string, name: string, now:
     return parentValue?.by === "itself" ? { ...parentValue, by: "parent" as const } : parentValue;
   };
   return (
-    findInSets(metaSetsOf(placement, element), "itself", id) ??
-    (template && findInSets(metaSetsOf(placement, template), "template", templateId)) ??
+    findInSets(resolvedChildren(placement, element, "meta_attributes"), "itself", id) ??
+    (template && findInSets(resolvedChildren(placement, template, "meta_attributes"), "template", templateId)) ??
     resolveInParent() ??
     findInSets(placement.defaults, "defaults")
   );
 }
 
-/** Returns the `<meta_attributes>` sets of an element, with `id-ref` references resolved. */
-function metaSetsOf({ byId }: Placement, element: XmlElement): XmlElement[] {
-  return children(element, "meta_attributes").flatMap((set) => {
-    const reference = set.attributes["id-ref"];
-    return reference === undefined ? [set] : (byId.get(reference) ?? []);
-  });
-}
 
 
 /**
@@ -109,4 +102,12 @@ export function describeMetaSource({ by, holder, isRuled }: ResolvedMeta): strin
 /** Whether a resource can have several instances, that is, whether it is a clone, a promotable clone or a bundle. */
 export function isCloneOrBundle({ kind }: PlacedObject): boolean {
   return kind === "clone" || kind === "master" || kind === "bundle";
+}
+
+/** Returns the meta attributes that keep Pacemaker from managing a resource, `is-managed` first. */
+export function unmanagingSettings(placement: Placement, id: string, now: number): [name: string, ResolvedMeta][] {
+  return Object.entries({ "is-managed": isFalse, maintenance: isTrue }).flatMap(([name, applies]) => {
+    const setting = resolveMeta(placement, id, name, now);
+    return setting && applies(setting.value) ? [[name, setting]] : [];
+  });
 }

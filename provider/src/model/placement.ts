@@ -249,3 +249,11 @@ function indexByTemplate(objects: Placement["objects"]): Lookup<PlacedObject> {
     attributes.template === undefined ? [] : [attributes.template],
   );
 }
+
+/** Returns the children with this name. One with an `id-ref` is replaced by the element that it refers to. */
+export function resolvedChildren({ byId }: Placement, parent: XmlElement, name: string): XmlElement[] {
+  return children(parent, name).flatMap((element) => {
+    const reference = element.attributes["id-ref"];
+    return reference === undefined ? [element] : (byId.get(reference) ?? []);
+  });
+}

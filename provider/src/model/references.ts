@@ -39,7 +39,7 @@ export function parseReferences(configuration: XmlElement): Reference[] {
 }
 
 /** Returns the resource ids in the attributes of a constraint. Ids in its resource sets are not included. */
-export function directResourceIds({ attributes }: XmlElement): string[] {
+export function directResourceIds({ attributes }: Pick<XmlElement, "attributes">): string[] {
   return ["rsc", "with-rsc", "first", "then"].flatMap((name) => attributes[name] ?? []);
 }
 
@@ -110,3 +110,14 @@ function fencingLevelReference(element: XmlElement): Reference {
     target ?? attributes["target-pattern"] ?? `${attributes["target-attribute"]}=${attributes["target-value"]}`;
   return { kind: "fencing level", id, resources: devices.split(","), displayName: formatFencingLevel(index, nodes) };
 }
+
+/** Whether the `rsc-pattern` of a location constraint matches an id. An invalid pattern matches nothing. */
+export function matchesResourcePattern(pattern: string, id: string): boolean {
+  const isInverted = pattern.startsWith("!");
+  try {
+    return new RegExp(isInverted ? pattern.slice(1) : pattern).test(id) !== isInverted;
+  } catch {
+    return false;
+  }
+}
+

@@ -14,10 +14,7 @@ export function assertNotInCloneOrBundle(
   allowedCloneIds: readonly string[] = [],
 ): void {
   if (resource?.parent && !allowedCloneIds.includes(resource.parent.id))
-    throw new PacemakerError(
-      "conflict",
-      `${resource.id} is part of the ${resource.parent.kind} ${resource.parent.id}, ${formatReasonAndRemedy(resource)} Nothing was changed.`,
-    );
+    throw new PacemakerError("conflict", `${cloneOrBundleProblem(resource)} Nothing was changed.`);
 }
 
 /**

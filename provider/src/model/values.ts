@@ -150,3 +150,16 @@ export function sameValue(name: string, actual: string | undefined, declared: st
 }
 
 export type Values = Readonly<Record<string, string>>;
+
+/** Returns the actual value of each declared name that has one. A value that means the same keeps its declared spelling. */
+export function readDeclared<Value>(
+  declared: Readonly<Record<string, Value>>,
+  actualOf: (name: string) => string | undefined,
+  isSame: (name: string, actual: string, declared: string) => boolean = sameValue,
+): Record<string, Value | string> {
+  const entries = Object.entries(declared).flatMap(([name, value]) => {
+    const actual = actualOf(name);
+    return actual === undefined ? [] : [[name, isSame(name, actual, String(value)) ? value : actual] as const];
+  });
+  return Object.fromEntries(entries);
+}

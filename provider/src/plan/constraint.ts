@@ -6,12 +6,12 @@ import { PacemakerError } from "../common/errors";
 import type { Cib, Constraint } from "../model/cib";
 import { asTemporaryConstraint } from "../model/constraints";
 import { indexById } from "../model/lookup";
-import { mapResourceIds as renamed } from "../model/references";
+import { mapResourceIds as renamed, directResourceIds } from "../model/references";
 import { parseRule, sameRule, withRuleIds } from "../model/ruleLanguage";
 import { formatRule } from "../model/ruleText";
 import { parseScore } from "../model/score";
 import { releaseWaitersCommands } from "../marks/waiting";
-import { parseBoolean, normalizeRole, type Values } from "../model/values";
+import { parseBoolean, normalizeRole, readDeclared, type Values } from "../model/values";
 import { unusedId, roleNameTranslator } from "../model/cibEdits";
 import { child, children, descendants, renderXml, type XmlElement } from "../model/xml";
 import { addConstraint, deleteByXPath, replaceConstraint, type PcsCommand } from "../pcs/commands";
@@ -164,7 +164,7 @@ export function planConstraintDeletion(cib: Cib, kind: Constraint["kind"], id: s
 /** Returns the ids of the resources, groups, clones and tags that a declared constraint refers to. */
 export function constraintResourceIds({ attributes, sets = [] }: PreviousConstraint) {
   const ids = [
-    ...["rsc", "with-rsc", "first", "then"].flatMap((name) => attributes[name] ?? []),
+    ...directResourceIds({ attributes }),
     ...sets.flatMap(({ resources }) => resources),
   ];
   return [...new Set(ids)];
@@ -643,11 +643,5 @@ export function readConstraint({ element, kind }: Constraint, declared: Declared
  * spelling.
  */
 function readValues(existing: Values, declared: Values, defaults: Values): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(declared).flatMap(([name, value]) => {
-      const actual = existing[name] ?? defaults[name];
-      if (actual === undefined) return [];
-      return [[name, sameConstraintAttribute(name, actual, value) ? value : actual]];
-    }),
-  );
+return readDeclared(declared, (name) => existing[name] ?? defaults[name], sameConstraintAttribute);
 }

@@ -2,7 +2,7 @@
 import { PacemakerError } from "../common/errors";
 import type { Cib, ConfiguredOperation, Primitive } from "../model/cib";
 import { sameDuration } from "../model/duration";
-import { sameValue, type Values } from "../model/values";
+import { sameValue, readDeclared, type Values } from "../model/values";
 import { unusedId, roleNameTranslator } from "../model/cibEdits";
 import { renderXml, type XmlElement } from "../model/xml";
 import {
@@ -463,25 +463,13 @@ export function readOperations(
 }
 
 function readOperation(operation: ConfiguredOperation | undefined, declared: InputValues): InputValues {
-  return Object.fromEntries(
-    Object.entries(declared).flatMap(([key, value]) => {
-      const actual = operationAttribute(operation, key);
-      if (actual === undefined) return [];
-      return [[key, sameValue(key, actual, String(value)) ? value : actual]];
-    }),
-  );
+return readDeclared(declared, (key) => operationAttribute(operation, key));
 }
 
 /** Reads the declared timeouts from the CIB for a refresh. An equivalent duration keeps its declared spelling. */
 export function readTimeouts(primitive: Primitive, declared: Timeouts | undefined): Timeouts | undefined {
-  if (declared === undefined) return undefined;
-  return Object.fromEntries(
-    Object.entries(declared).flatMap(([name, value]) => {
-      const actual = operationAttribute(findOperation(primitive, name), "timeout");
-      if (actual === undefined) return [];
-      return [[name, sameValue("timeout", actual, value) ? value : actual]];
-    }),
-  );
+const actualOf = (name: string): string | undefined => operationAttribute(findOperation(primitive, name), "timeout");
+return declared && readDeclared({ ...declared }, actualOf, (_, actual, value) => sameValue("timeout", actual, value));
 }
 
 /**

@@ -4,7 +4,7 @@ import type { Cib, Primitive } from "../model/cib";
 import { movingMark, stagedMark } from "../model/markNames";
 import { assertNotInCloneOrBundle } from "../model/unsupported";
 import { respelledOptions, sameOption } from "../model/options";
-import { sameText, sameValue, type ValueComparison } from "../model/values";
+import { sameText, sameValue, readDeclared, type ValueComparison } from "../model/values";
 import { setAttributes, setMarks } from "../model/cibEdits";
 import { clearMeta, createPrimitive, setUtilization, withSecrets, type PcsCommand } from "../pcs/commands";
 import { formatWaitingMark } from "../marks/waiting";
@@ -343,13 +343,7 @@ export function readAttributes(
   declared: Readonly<Record<string, string | number | boolean>> | undefined,
   isSame: ValueComparison = sameValue,
 ): Record<string, string | number | boolean> | undefined {
-  if (declared === undefined) return undefined;
-  const entries = Object.entries(declared).flatMap(([name, value]) => {
-    const actual = existing[name];
-    if (actual === undefined) return [];
-    return [[name, isSame(name, actual, String(value)) ? value : actual] as const];
-  });
-  return Object.fromEntries(entries);
+return declared && readDeclared(declared, (name) => existing[name], isSame);
 }
 
 /**

@@ -137,11 +137,7 @@ export function findListeningProblems(
   const requiredProtocol = isIPv6(ip) ? "ipv6" : "ipv4";
   // Only the node can resolve a host name, so assume that any host name may resolve to the address.
   const mayListen = interfaces.some((entry) => entry === "all" || isHostName(entry) || matchesAddress(entry, ip));
-  const isBound = services.some((line) => {
-    const [service = "", serviceType] = line.trim().split(/\s+/);
-    const host = service.slice(0, service.lastIndexOf(":"));
-    return serviceType === "inet" && matchesAddress(host, ip);
-  });
+  const isBound = findSettingsBoundTo({ parameters, services }, ip).length > 0;
   return [
     ...(mayListen || isBound
       ? []

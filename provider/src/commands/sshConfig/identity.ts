@@ -98,12 +98,7 @@ async function findRefusalByAllHosts(
   { privateKey }: LoginCandidate,
 ): Promise<PacemakerError | undefined> {
   try {
-    await firstSuccessful(
-      connection.hosts,
-      DEFAULT_SSH_TIMEOUTS.headStart,
-      (host) => cli.pool.openHost({ ...connection, privateKey }, host),
-      () => false,
-    );
+    await logInToAny(cli, { ...connection, privateKey }, () => false);
     return undefined;
   } catch (error) {
     if (!(error instanceof AllFailedError)) throw error;
@@ -137,12 +132,7 @@ async function isRefused(cli: Cli, connection: Connection, { privateKey, source 
   // the stack.
   const agentOverride = source && "file" in source ? { agentSocketPath: "" } : {};
   try {
-    await firstSuccessful(
-      connection.hosts,
-      DEFAULT_SSH_TIMEOUTS.headStart,
-      (host) => cli.pool.openHost({ ...connection, privateKey, ...agentOverride }, host),
-      isAuthError,
-    );
+    await logInToAny(cli, { ...connection, privateKey, ...agentOverride }, isAuthError);
     return false;
   } catch (error) {
     if (error instanceof PacemakerError || error instanceof AllFailedError) return isAuthError(error);
@@ -213,4 +203,8 @@ async function noKeyError(
         ? "Set IdentityFile to an Ed25519, EC or RSA key in OpenSSH's format"
         : `None of its identity files exists (${identityFiles.join(", ") || "none"}). Set IdentityFile, or load a key with ssh-add`;
   return new UsageError([`--ssh-config: there is no key for ${alias}.`, ...unsupported, advice].join(" "));
+}
+
+function logInToAny({ pool }: Cli, login: Connection, isFinal: (error: unknown) => boolean): Promise<unknown> {
+return firstSuccessful(login.hosts, DEFAULT_SSH_TIMEOUTS.headStart, (host) => pool.openHost(login, host), isFinal);
 }

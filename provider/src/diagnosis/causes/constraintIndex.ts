@@ -1,6 +1,6 @@
 /** Finds the location and ticket constraints on a resource through an index, without scanning all constraints. */
 import { indexBy, type Lookup } from "../../model/lookup";
-import { resolveResourceIds, type Placement } from "../../model/placement";
+import { resolveResourceIds, resolvedChildren, type Placement } from "../../model/placement";
 import { children, type XmlElement } from "../../model/xml";
 
 export interface SetMember {
@@ -8,13 +8,6 @@ export interface SetMember {
   readonly role?: string;
 }
 
-/** Returns the resource sets of a constraint, with `id-ref` resolved. */
-export function resourceSetsOf({ byId }: Placement, constraint: XmlElement): XmlElement[] {
-  return children(constraint, "resource_set").flatMap((set) => {
-    const reference = set.attributes["id-ref"];
-    return reference === undefined ? [set] : (byId.get(reference) ?? []);
-  });
-}
 
 /** Returns the references in a resource set, each with the role of the set. */
 export function setMembersOf(set: XmlElement): SetMember[] {
@@ -54,7 +47,7 @@ export function findConstraintsOn(
 
 function indexConstraints(placement: Placement): Lookup<IndexedConstraint> {
   const membersIn = (constraint: XmlElement): SetMember[] =>
-    resourceSetsOf(placement, constraint).flatMap(setMembersOf);
+    resolvedChildren(placement, constraint, "resource_set").flatMap(setMembersOf);
   const resourcesOf = ({ id }: SetMember): string[] => resolveResourceIds(placement, id);
   const indexed = placement.constraints
     .filter(({ name }) => name === "rsc_location" || name === "rsc_ticket")

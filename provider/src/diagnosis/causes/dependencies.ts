@@ -2,8 +2,8 @@
 import type { XmlElement } from "../../model/xml";
 import { indexBy, type Lookup } from "../../model/lookup";
 import { infinityScore, parseScore } from "../../model/score";
-import { isFalse, resolveResourceIds, type Placement } from "../../model/placement";
-import { findConstraintsOn, isCliConstraint, setMembersOf, resourceSetsOf, type SetMember } from "./constraintIndex";
+import { isFalse, resolveResourceIds, resolvedChildren, type Placement } from "../../model/placement";
+import { findConstraintsOn, isCliConstraint, setMembersOf, type SetMember } from "./constraintIndex";
 import {
   joinWithAnd,
   referencedSubjects,
@@ -293,7 +293,7 @@ function colocationsInSets(
   score: number,
   targetAction: TargetAction,
 ): Colocation[] {
-  const sets = resourceSetsOf(placement, constraint);
+  const sets = resolvedChildren(placement, constraint, "resource_set");
   const pair = (dependent: SetMember, primary: SetMember): Colocation[] =>
     restrictsAction(targetAction, dependent.role)
       ? [
@@ -353,7 +353,7 @@ export function listMandatoryOrders(placement: Placement, targetAction: TargetAc
 
 /** Expands the sets of an order constraint to pairs, within each sequential set and between consecutive sets. */
 function ordersInSets(placement: Placement, constraint: XmlElement, id: string, targetAction: TargetAction): Order[] {
-  const sets = resourceSetsOf(placement, constraint).filter(({ attributes }) =>
+  const sets = resolvedChildren(placement, constraint, "resource_set").filter(({ attributes }) =>
     /^(start|promote)$/.test(attributes.action ?? "start"),
   );
   const hasTargetAction = ({ attributes }: XmlElement): boolean => (attributes.action ?? "start") === targetAction;

@@ -4,11 +4,12 @@ import { healthCheckBanConstraint } from "../../model/healthCheck";
 import { evaluateRule } from "../../model/rule";
 import { formatRule } from "../../model/ruleText";
 import { infinityScore, formatScore, parseScore } from "../../model/score";
-import { isFalse, type Placement } from "../../model/placement";
+import { isFalse, resolvedChildren, type Placement } from "../../model/placement";
 import { child, children, type XmlElement } from "../../model/xml";
 import { findConstraintsOn, isCliConstraint, type IndexedConstraint } from "./constraintIndex";
 import { joinWithAnd, referencedSubjects, isPromoted, type ConfigurationEvidence, type Evidence, type NodeCause } from "./evidence";
 import { commandRemedy, operatorRemedy, subjectIs, type Diagnostic, type Remedy } from "../diagnostic";
+import { matchesResourcePattern } from "../../model/references";
 
 /** Returns the nodes that location constraints exclude for the subjects, including by patterns, sets and rules. */
 export function locationCauses(evidence: Evidence, subjects: readonly string[]): NodeCause[] {
@@ -156,13 +157,7 @@ function affectedSubjects(
 
 /** Whether an `rsc-pattern` matches a resource. Pacemaker matches only top-level resources, not their children. */
 function matchesPattern({ objects }: Placement, pattern: string, id: string): boolean {
-  if (objects.get(id)?.parent !== undefined) return false;
-  const isInverted = pattern.startsWith("!");
-  try {
-    return new RegExp(isInverted ? pattern.slice(1) : pattern).test(id) !== isInverted;
-  } catch {
-    return false;
-  }
+return objects.get(id)?.parent === undefined && matchesResourcePattern(pattern, id);
 }
 
 /** A score that a location constraint gives to a node, and the rule that gives it, if any. */
@@ -189,11 +184,7 @@ function scoresOn(
   const lifetime = children(child(constraint, "lifetime"), "rule");
   if (lifetime.some((rule) => evaluateRule(rule, context) === false)) return [];
   if (node !== undefined) return node.toLowerCase() === name.toLowerCase() ? [{ score: parseScore(score) }] : [];
-  return children(constraint, "rule")
-    .flatMap((rule) => {
-      const reference = rule.attributes["id-ref"];
-      return reference === undefined ? [rule] : (placement.byId.get(reference) ?? []);
-    })
+  return resolvedChildren(placement, constraint, "rule")
     .filter((rule) => isPromoted(rule.attributes.role ?? role) === forPromotion)
     .filter((rule) => evaluateRule(rule, context) !== false)
     .map((rule) => {

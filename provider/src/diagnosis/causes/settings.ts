@@ -1,5 +1,5 @@
 /** Diagnoses the meta attributes and cluster settings that keep a resource stopped or unmanaged. */
-import { isCloneOrBundle, describeMetaSource, resolveMeta, commandToRemoveMeta } from "../../model/inherited";
+import { isCloneOrBundle, describeMetaSource, resolveMeta, commandToRemoveMeta, unmanagingSettings } from "../../model/inherited";
 import { stagedMark } from "../../model/markNames";
 import { resourceAndAncestors, isFalse, isTrue } from "../../model/placement";
 import { joinWithAnd, pcsCommandFor, usableNodes, type Evidence } from "./evidence";
@@ -165,12 +165,9 @@ export function findUnmanagedSource(
   { placement, now }: Pick<Evidence, "placement" | "now">,
   id: string,
 ): { holder: string; command: string } | undefined {
-  for (const [name, makesUnmanaged] of [
-    ["maintenance", isTrue],
-    ["is-managed", isFalse],
-  ] as const) {
-    const setting = resolveMeta(placement, id, name, now);
-    if (!setting || !makesUnmanaged(setting.value)) continue;
+  const found = unmanagingSettings(placement, id, now).at(-1);
+if (!found) return undefined;
+const [name, setting] = found;
     const isSetDirectly =
       name === "is-managed" &&
       !setting.isRuled &&
@@ -182,6 +179,4 @@ export function findUnmanagedSource(
           holder: `${describeMetaSource(setting)} (${name}=${setting.value})`,
           command: commandToRemoveMeta(setting, name),
         };
-  }
-  return undefined;
 }

@@ -1,7 +1,7 @@
 /** Lint rules for cluster-wide settings and node states: fencing, quorum, maintenance and standby. */
 import { isFencingDevice } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
-import { describeMetaSource, resolveMeta, commandToRemoveMeta } from "../../model/inherited";
+import { describeMetaSource, resolveMeta, commandToRemoveMeta, unmanagingSettings } from "../../model/inherited";
 import { isFalse, isTrue } from "../../model/placement";
 import { findProperty } from "../../model/propertyNames";
 import { missingVoteRemedy } from "../../model/votes";
@@ -207,12 +207,7 @@ function findNodesInMaintenance({ placement }: LintEvidence): LintProblem[] {
 function findUnmanagedResources({ placement, now }: LintEvidence): LintProblem[] {
   const problems = new Map<string, LintProblem>();
   for (const id of placement.objects.keys())
-    for (const [name, disablesManagement] of [
-      ["is-managed", isFalse],
-      ["maintenance", isTrue],
-    ] as const) {
-      const setting = resolveMeta(placement, id, name, now);
-      if (!setting || !disablesManagement(setting.value)) continue;
+    for (const [name, setting] of unmanagingSettings(placement, id, now)) {
       const object = setting.by === "itself" ? id : setting.holder;
       problems.set(`${object} ${name}`, {
         object,
