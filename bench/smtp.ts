@@ -8,7 +8,6 @@ import { BenchProject } from "./project";
 import { onAll, ssh, sshUntil } from "./ssh";
 import { hotUnits } from "../harness/cluster/hot";
 
-
 /** Starts Postfix and its address on one node, as Pacemaker's own XML has it. */
 const patch = (lab: Lab) =>
   `<group id="smtp-stack">` +

@@ -23,8 +23,6 @@ export interface PreviewOptions {
   readonly rounds: number;
 }
 
-
-
 interface PlannedRound {
   readonly number: number;
   readonly description: string;

@@ -67,7 +67,15 @@ async function deploy(resources: string, given: object = {}, { isSystemdLost = f
     const reports = (request.reports ?? []).map(() => ({ code: Number(isLost), words: "ActiveState=active" }));
     if (reports.length > 0) steps.push(`sample ${node}`);
     if (["commit", "revert"].includes(request.do)) steps.push(`${request.do} ${node}`);
-    return { node, hostName: node, status: statusXml(resources), files: node === "two" ? present : {}, problems: [], failed: [], reports };
+    return {
+      node,
+      hostName: node,
+      status: statusXml(resources),
+      files: node === "two" ? present : {},
+      problems: [],
+      failed: [],
+      reports,
+    };
   };
   const connection = { hosts: ["one", "two"] };
   const session = startRun(
@@ -125,7 +133,11 @@ test("the preview calls files unproven unless they have a check or cause a resta
 
 test("the preview installs a missing file, replaces another, and names nodes with the same work together", async () => {
   const path = "/etc/default/postgrey";
-  const textWith = async (present: object): Promise<string | undefined> => (await deploy(hot, {}, { present })).messages[0];
+  const textWith = async (present: object): Promise<string | undefined> =>
+    (await deploy(hot, {}, { present })).messages[0];
   assert.equal(await textWith({}), `expected: files: this change will install ${path} on two, one (active, last).`);
-  assert.equal(await textWith({ [path]: { sha256: "0" } }), `expected: files: this change will replace ${path} on two; install ${path} on one (active, last).`);
+  assert.equal(
+    await textWith({ [path]: { sha256: "0" } }),
+    `expected: files: this change will replace ${path} on two; install ${path} on one (active, last).`,
+  );
 });

@@ -26,8 +26,11 @@ const cases: Record<string, Case> = {
     "postfix opendkim!",
     { ...milter("$unset { ${dkim}, default_action=accept }"), dkim: "inet:127.0.0.1:8891" },
   ],
-"a milter that no_milters turns off": ["postfix opendkim", { ...milter("inet:localhost:8891"), receive_override_options: "no_milters" }],
-"a milter in a condition": ["postfix opendkim!", milter("${signs?inet:localhost:8891}")],
+  "a milter that no_milters turns off": [
+    "postfix opendkim",
+    { ...milter("inet:localhost:8891"), receive_override_options: "no_milters" },
+  ],
+  "a milter in a condition": ["postfix opendkim!", milter("${signs?inet:localhost:8891}")],
   "a milter that Postfix does not use": ["postfix opendkim", { dkim: "inet:127.0.0.1:8891" }],
   "a port that an earlier member accounts for": ["opendkim postfix rspamd", milter("inet:127.0.0.1:12301")],
   "one more port than the earlier members account for": [
@@ -49,8 +52,16 @@ const cases: Record<string, Case> = {
     { "/var/spool/postfix/a/b": "signer" },
   ],
   "any service whose name the socket has": ["postfix signer! nginx", milter("unix:/run/signer/milter.sock")],
-  "a content filter": ["postfix amavis!", { content_filter: "scan:[127.0.0.1]:10024" }, { "scan/unix": "- - n - 2 smtp" }],
-  "a content filter that is a command": ["postfix amavis", { content_filter: "scan:dummy" }, { "scan/unix": "- n n - 2 pipe" }],
+  "a content filter": [
+    "postfix amavis!",
+    { content_filter: "scan:[127.0.0.1]:10024" },
+    { "scan/unix": "- - n - 2 smtp" },
+  ],
+  "a content filter that is a command": [
+    "postfix amavis",
+    { content_filter: "scan:dummy" },
+    { "scan/unix": "- n n - 2 pipe" },
+  ],
   "a proxy filter": ["postfix spampd!", {}, { "smtp/inet": "n - y - - smtpd -o smtpd_proxy_filter=127.0.0.1:10025" }],
   "SASL on one port": [
     "postfix saslauthd dovecot!",
@@ -77,8 +88,14 @@ function usesOf(main: Values, master: Values): ServerUse[] {
 }
 
 test("names each setting once, with its service if master.cf sets it", () => {
-  const master = { "smtp/inet": "smtp inet n - y - - smtpd", "587/inet": "587 inet n - y - - smtpd -o smtpd_milters=inet:localhost:1" };
-  assert.deepEqual(usesOf({ ...milter("inet:localhost:2"), ...policy("inet:localhost:3") }, master).map(({ setting }) => setting), ["smtpd_milters", "smtpd_recipient_restrictions", "smtpd_milters of 587/inet"]);
+  const master = {
+    "smtp/inet": "smtp inet n - y - - smtpd",
+    "587/inet": "587 inet n - y - - smtpd -o smtpd_milters=inet:localhost:1",
+  };
+  assert.deepEqual(
+    usesOf({ ...milter("inet:localhost:2"), ...policy("inet:localhost:3") }, master).map(({ setting }) => setting),
+    ["smtpd_milters", "smtpd_recipient_restrictions", "smtpd_milters of 587/inet"],
+  );
 });
 
 for (const [what, [units, main, master = {}, sockets = {}]] of Object.entries(cases))
@@ -88,7 +105,7 @@ for (const [what, [units, main, master = {}, sockets = {}]] of Object.entries(ca
     const problems = findLateServers(
       [{ id: "ip", ip: "192.0.2.25" }, ...members],
       "postfix",
-usesOf(main, master),
+      usesOf(main, master),
       listeners,
     );
     assert.deepEqual(

@@ -49,7 +49,11 @@ const unfenced = { "stonith-enabled": "false" };
 const dkim = primitive("dkim", "systemd:opendkim");
 const signedBy = (members: string): Given => ({
   resources: `<group id="stack">${members}</group>`,
-  nodes: { "node-01": { postfix: postfix({}, [{ role: "milter", setting: "smtpd_milters", endpoint: { host: "127.0.0.1", port: 8891 } }]) } },
+  nodes: {
+    "node-01": {
+      postfix: postfix({}, [{ role: "milter", setting: "smtpd_milters", endpoint: { host: "127.0.0.1", port: 8891 } }]),
+    },
+  },
 });
 
 /** A cold stack with a health check. `operations` are those of Postfix. */

@@ -149,7 +149,10 @@ export const unit = (text: string, stopMilliseconds = 90_000): UnitSnapshot => (
 });
 
 /** A Postfix with these parameters. */
-export const postfix = (parameters: Record<string, string>, uses: PostfixSnapshot["uses"] = []): ReadonlyMap<string, PostfixSnapshot> =>
+export const postfix = (
+  parameters: Record<string, string>,
+  uses: PostfixSnapshot["uses"] = [],
+): ReadonlyMap<string, PostfixSnapshot> =>
   new Map([
     [
       "-",
@@ -157,7 +160,7 @@ export const postfix = (parameters: Record<string, string>, uses: PostfixSnapsho
         folder: "/etc/postfix",
         settings: { parameters: new Map(Object.entries(parameters)), services: [] },
         setup: { version: "3.7.11", names: [], master: {}, files: {}, main: parameters },
-uses,
+        uses,
       },
     ],
   ]);

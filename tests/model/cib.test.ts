@@ -1,6 +1,13 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { sectionsRelevantToDiff, compareVersions, mayBeReferenced, parseCib, parseCibHeader, type Cib } from "../../provider/src/model/cib";
+import {
+  sectionsRelevantToDiff,
+  compareVersions,
+  mayBeReferenced,
+  parseCib,
+  parseCibHeader,
+  type Cib,
+} from "../../provider/src/model/cib";
 import { isDisabled, hasStagedMark } from "../../provider/src/marks/staged";
 import { cibWith, fixture, suites } from "./fixtures";
 

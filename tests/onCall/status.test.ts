@@ -240,16 +240,29 @@ test("shows the time and cause of a failover despite long node names", () => {
 
 test("the package's agents share a line while they are healthy, and otherwise follow the other resources", () => {
   const report = buildStatusReport(nightOn("trixie"));
-  const textWith = (nodes: string[], state: "runs" | "stopped"): string => formatStatusReport({
-    ...report,
-    failovers: [{ ...report.failovers[0]!, id: "smtp_grace" }],
-    resources: [
-      { ...report.resources.find(({ id }) => id === "web-clone")!, id: "smtp_check-clone", nodes },
-      { id: "smtp_check", depth: 1, kind: "primitive", state: "runs", nodes, agent: "ocf:pulumi-pacemaker:smtp_check" },
-      { id: "smtp_grace", depth: 0, kind: "primitive", state, nodes: [], agent: "ocf:pulumi-pacemaker:smtp_grace" },
-      ...report.resources,
-    ],
-  });
-  assert.deepEqual(textWith(["node-01", "node-02"], "runs").match(/.*smtp_.*/g), ["   helpers running: smtp_check, smtp_grace"]);
-  assert.match(textWith(["node-01"], "stopped"), /broken .*\n +smtp_check-clone .*\n +smtp_check .*\n! +smtp_grace .*\n\n/);
+  const textWith = (nodes: string[], state: "runs" | "stopped"): string =>
+    formatStatusReport({
+      ...report,
+      failovers: [{ ...report.failovers[0]!, id: "smtp_grace" }],
+      resources: [
+        { ...report.resources.find(({ id }) => id === "web-clone")!, id: "smtp_check-clone", nodes },
+        {
+          id: "smtp_check",
+          depth: 1,
+          kind: "primitive",
+          state: "runs",
+          nodes,
+          agent: "ocf:pulumi-pacemaker:smtp_check",
+        },
+        { id: "smtp_grace", depth: 0, kind: "primitive", state, nodes: [], agent: "ocf:pulumi-pacemaker:smtp_grace" },
+        ...report.resources,
+      ],
+    });
+  assert.deepEqual(textWith(["node-01", "node-02"], "runs").match(/.*smtp_.*/g), [
+    "   helpers running: smtp_check, smtp_grace",
+  ]);
+  assert.match(
+    textWith(["node-01"], "stopped"),
+    /broken .*\n +smtp_check-clone .*\n +smtp_check .*\n! +smtp_grace .*\n\n/,
+  );
 });

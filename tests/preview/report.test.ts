@@ -275,16 +275,29 @@ In total: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused.
 });
 
 suite("the helpers of the package", () => {
-  const declared = (kind: string, id: string, inputs = {}, outcome: OperationResult["outcome"] = "created"): OperationResult => ({
+  const declared = (
+    kind: string,
+    id: string,
+    inputs = {},
+    outcome: OperationResult["outcome"] = "created",
+  ): OperationResult => ({
     outcome,
-    operation: { ...result(id, outcome).operation, type: resourceTypes.get(kind)!, inputs: { resourceId: id, ...inputs } },
+    operation: {
+      ...result(id, outcome).operation,
+      type: resourceTypes.get(kind)!,
+      inputs: { resourceId: id, ...inputs },
+    },
   });
-  const files = (id: string, inputs: object): OperationResult => declared("synchronizedFiles", id, inputs, "not looked at");
+  const files = (id: string, inputs: object): OperationResult =>
+    declared("synchronizedFiles", id, inputs, "not looked at");
   const results = [
     files("agents", { files: "[secret]", folders: ["/usr/lib/ocf/lib/pulumi-pacemaker"] }),
     files("spool", { files: { "/etc/pulumi-pacemaker/spool": {} } }),
     files("mine", { files: { "/etc/mine": {} } }),
-    declared("primitive", "smtp_noreset", { agent: "ocf:pulumi-pacemaker:smtp_noreset", options: { service: "smtp_service" } }),
+    declared("primitive", "smtp_noreset", {
+      agent: "ocf:pulumi-pacemaker:smtp_noreset",
+      options: { service: "smtp_service" },
+    }),
     declared("clone", "smtp_noreset-clone"),
     declared("orderConstraint", "order-smtp_noreset"),
     declared("resourceGroup", "smtp"),
@@ -296,7 +309,12 @@ suite("the helpers of the package", () => {
   };
 
   test("share one line after the user's resources", () => {
-    assert.deepEqual(textOf({}).split("\n").slice(1, 5), ["  + ip    created", "  + smtp  created", "  ? mine  not simulated", "    helpers of this package: 5 created"]);
+    assert.deepEqual(textOf({}).split("\n").slice(1, 5), [
+      "  + ip    created",
+      "  + smtp  created",
+      "  ? mine  not simulated",
+      "    helpers of this package: 5 created",
+    ]);
     assert.match(textOf({}, formatPreviewMarkdown), /`mine`.*\n\| helpers of this package \| \| 5 created/);
   });
 

@@ -63,7 +63,11 @@ test("a failover gives one note, and none about an agent of the package", async 
   const { inputs, member, web, lone } = await failedOver();
   await floatingIp.update("web_ip", member, { ...inputs.web_ip, monitorInterval: "20s" });
   messages = [];
-  const agent = { connection: inputs.web.connection, resourceId: "smtp_grace", agent: "ocf:pulumi-pacemaker:smtp_grace" };
+  const agent = {
+    connection: inputs.web.connection,
+    resourceId: "smtp_grace",
+    agent: "ocf:pulumi-pacemaker:smtp_grace",
+  };
   await primitive.diff("smtp_grace", { ...agent, activeNode: "node-01" }, agent);
   await resourceGroup.diff("web", web, inputs.web);
   await floatingIp.diff("lone", lone, inputs.lone);

@@ -6,7 +6,6 @@ import type { Cib, Primitive } from "../model/cib";
 import { parseBoolean, type Values } from "../model/values";
 import { omit } from "./spelling";
 
-
 /** Name patterns of the node attributes and cluster properties that agents maintain. */
 const agentValuePatterns: readonly RegExp[] = [
   /^master-/, // promotion scores; pgsqlms (from PAF) stores them as permanent attributes

@@ -16,7 +16,6 @@ import { isDeclaration, type ConvertedObject, type Inputs } from "./declaration"
 import { fitDeclaration } from "./fit";
 import { toTypedValue } from "../model/typedValues";
 
-
 export function constraintDeclarations(cib: Cib): ConvertedObject[] {
   return cib.constraints.map(convertConstraint);
 }

@@ -9,7 +9,6 @@ import { children, type XmlElement } from "../model/xml";
 import { formatRedactedPairs } from "../model/secrets";
 import type { Values } from "../model/values";
 
-
 /** The fields of an attribute set that are needed to describe it. */
 interface SetSummary {
   readonly id: string;

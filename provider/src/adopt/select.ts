@@ -106,5 +106,5 @@ function constrainedResources(cib: Cib, id: string): readonly string[] {
  */
 function matchResourcePattern(cib: Cib, pattern: string): string[] {
   const ids = [cib.primitives, cib.groups, cib.clones].flatMap((resources) => [...resources.keys()]);
-return ids.filter((id) => matchesResourcePattern(pattern, id));
+  return ids.filter((id) => matchesResourcePattern(pattern, id));
 }

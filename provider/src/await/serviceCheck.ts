@@ -141,10 +141,7 @@ function readNetworkStateCached(
   const cached = cache.get(node);
   if (cached && Date.now() - cached.readAt < networkStateTtlMs) return cached.state;
   const reading = readNetworkState(session, node, resource).catch((error: unknown) => {
-    session.reporter.warn(
-      resource,
-      `could not check whether it responds on ${node}: ${errorMessage(error)}`,
-    );
+    session.reporter.warn(resource, `could not check whether it responds on ${node}: ${errorMessage(error)}`);
     return undefined;
   });
   cache.set(node, { readAt: Date.now(), state: reading });

@@ -7,9 +7,14 @@ import type { NodeDelivery } from "../remotePostfix/delivery";
 import { stableNodesOf, type ClusterView } from "../remotePostfix/intake";
 import { isSameHost, type Queues } from "../remotePostfix/queues";
 import type { Diagnostic } from "./diagnostic";
-import { isPassive, diagnosePause, diagnoseFinding, diagnoseUnchecked, type Place, type Finding } from "./deliveryTexts";
-
-
+import {
+  isPassive,
+  diagnosePause,
+  diagnoseFinding,
+  diagnoseUnchecked,
+  type Place,
+  type Finding,
+} from "./deliveryTexts";
 
 /** @param deliveries the result of `readDeliveries` for the same queues */
 export function diagnoseDeliveries(
@@ -38,7 +43,6 @@ export function diagnoseDeliveries(
   });
 }
 
-
 function diagnoseQueue(view: ClusterView, place: Place, delivery: NodeDelivery | undefined): Diagnostic[] {
   const { service, node, queue } = place;
   const details = delivery && "output" in delivery ? delivery.output.queue : undefined;
@@ -65,7 +69,3 @@ function diagnoseQueue(view: ClusterView, place: Place, delivery: NodeDelivery |
   if (details) return stall ? report(stall) : [];
   return [diagnoseUnchecked(place, delivery && "error" in delivery ? delivery.error : undefined)];
 }
-
-
-
-

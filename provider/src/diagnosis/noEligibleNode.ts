@@ -54,5 +54,7 @@ function withPatternRemedy(diagnostic: Diagnostic, { ids }: Cib): Diagnostic {
 
 /** Explains why the service would be unmanaged. It has no status yet, so the inherited meta attributes are read. */
 function explainUnmanaged({ placement, now }: Evidence, id: string): string[] {
-return unmanagingSettings(placement, id, now).slice(0, 1).map(([name, { holder, value }]) => `${holder} sets ${name}=${value}, so Pacemaker neither starts nor stops it`);
+  return unmanagingSettings(placement, id, now)
+    .slice(0, 1)
+    .map(([name, { holder, value }]) => `${holder} sets ${name}=${value}, so Pacemaker neither starts nor stops it`);
 }

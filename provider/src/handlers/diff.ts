@@ -150,7 +150,10 @@ function reportOutdatedState({ deployment, type }: HandlerContext, previous: Inp
   // A program cannot read the outputs of the package's own agents.
   const isStale = !needsPackageFile({ type, inputs }) && hasStaleActiveNode(session, type, previous);
   if (isStale && !isRefresh(deployment.session(inputs.connection)) && session.reporter.isFirst("stale activeNode"))
-    session.reporter.note(previous.resourceId, `its output activeNode is out of date. "pulumi refresh" updates all outputs.`);
+    session.reporter.note(
+      previous.resourceId,
+      `its output activeNode is out of date. "pulumi refresh" updates all outputs.`,
+    );
   if (!session.pulumi.previewWasShown() && !session.pulumi.isForCliPreview())
     warnOfUnrecordedKept(session.reporter, previous, inputs);
 }

@@ -137,5 +137,5 @@ export function referenceNames(type: ResourceType, inputs: Inputs): string[] {
 }
 
 /** The members that the lifecycle of every family of types provides. */
-export type FamilyMembers = "preflight" | "apply" | "previewChange" | "awaitReady" | "placedResources" | "delete" | "traits";
-
+export type FamilyMembers =
+  "preflight" | "apply" | "previewChange" | "awaitReady" | "placedResources" | "delete" | "traits";

@@ -379,7 +379,6 @@ export function compareVersions(a: CibVersion, b: CibVersion): number {
   return a.adminEpoch - b.adminEpoch || a.epoch - b.epoch || a.numUpdates - b.numUpdates;
 }
 
-
 /**
  * Returns the members of the group `content`, or `content` itself if it is a primitive. These are the primitives that a
  * clone of it runs. The result is empty if the id is neither.

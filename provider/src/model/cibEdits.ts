@@ -7,7 +7,6 @@ import type { AttributeSet, AttributeSetName } from "./attributes";
 import { elementNameOf, type Cib, type Clone, type Group, type Primitive } from "./cib";
 import type { Values } from "./values";
 
-
 /**
  * Returns the commands that set a resource's options or meta attributes. An empty value removes the attribute. Simple
  * cases use pcs. The others use cibadmin, because pcs always writes to the first set and does not support primitives

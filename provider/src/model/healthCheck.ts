@@ -14,7 +14,6 @@ export const healthCheckDefaults = {
   network: false,
 } as const;
 
-
 /** Returns the transient node attribute that one of our agents sets for as long as it does not work itself. */
 export const brokenAttributeOf = (id: string): string => `${id}_broken`;
 

@@ -1,5 +1,12 @@
 /** Resolves a resource's meta attribute through its template, its parents and the resource defaults. */
-import { sortSetsByPrecedence, resolvedChildren, isTrue, isFalse, type Placement, type PlacedObject } from "./placement";
+import {
+  sortSetsByPrecedence,
+  resolvedChildren,
+  isTrue,
+  isFalse,
+  type Placement,
+  type PlacedObject,
+} from "./placement";
 import { evaluateRule } from "./rule";
 import { child, children, type XmlElement } from "./xml";
 import { agentOf } from "./cib";
@@ -73,8 +80,6 @@ export function resolveMeta(placement: Placement, id: string, name: string, now:
     findInSets(placement.defaults, "defaults")
   );
 }
-
-
 
 /**
  * Returns the command with which an operator can remove a meta attribute from the place that defines it. The command

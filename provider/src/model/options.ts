@@ -49,4 +49,3 @@ export function respelledOptions({ agent, options }: { agent: string; options: V
     })
     .map(([name]) => name);
 }
-

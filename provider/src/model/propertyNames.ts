@@ -4,7 +4,6 @@
  */
 import type { Values } from "./values";
 
-
 const renamedProperties: readonly (readonly [old: string, current: string])[] = [
   ["stonith-enabled", "fencing-enabled"],
   ["stonith-action", "fencing-action"],

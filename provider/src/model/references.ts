@@ -120,4 +120,3 @@ export function matchesResourcePattern(pattern: string, id: string): boolean {
     return false;
   }
 }
-

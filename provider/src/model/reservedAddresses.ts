@@ -31,7 +31,6 @@ export interface NodeNetwork {
   readonly corosyncConf: string | undefined;
 }
 
-
 /**
  * Parses the output of preflight/network.sh.
  *

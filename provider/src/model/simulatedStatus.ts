@@ -110,7 +110,6 @@ function parseInstances(resources: XmlElement | undefined): Map<string, readonly
   return instances;
 }
 
-
 /**
  * Returns the instances of each resource as they would be after the transition, from the output of `crm_simulate
  * --simulate --output-as=xml`.

@@ -11,7 +11,6 @@ import { sameValue, type Values } from "../model/values";
 import type { DeclaredPrimitive } from "../plan/primitive";
 import { findOperatorHold, findMaintenanceHold } from "../diagnosis/explain";
 
-
 /** The IPaddr2 options that identify an address. */
 const addressOptions = ["ip", "cidr_netmask", "nic"];
 

@@ -28,7 +28,7 @@ export async function assertNotUsedByPostfix(
     if (node === undefined || !staying.includes(service.id)) continue;
     const snapshot = await inspectPostfix(session, node, instance);
     if (!snapshot) continue;
-const allUses = await findServerUses(session, node, snapshot.setup);
+    const allUses = await findServerUses(session, node, snapshot.setup);
     for (const id of leaving) {
       const unit = findSystemdUnitName(cib, id);
       const uses = unit ? findUsesServedBy(allUses, unit, snapshot.listeners ?? []) : [];

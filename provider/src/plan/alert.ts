@@ -9,7 +9,6 @@ import { deleteByXPath, writeAlert, type PcsCommand, type AlertElement, type Ale
 import { diffAttributes } from "./primitive";
 import { assertNoDifferences, assertIdUnused } from "./refusals";
 
-
 /** The settings that an alert and its recipients have in common. */
 interface AlertSettings {
   readonly description?: string | undefined;

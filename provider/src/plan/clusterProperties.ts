@@ -151,4 +151,3 @@ function writeAsXml(cib: Cib, set: SettingSet, changes: readonly Change[]): PcsC
     ? [...removals, modifySectionSet("crm_config", "cluster_property_set", set.id, pairs)]
     : removals;
 }
-

@@ -17,7 +17,6 @@ import { child, children, descendants, renderXml, type XmlElement } from "../mod
 import { addConstraint, deleteByXPath, replaceConstraint, type PcsCommand } from "../pcs/commands";
 import { assertNoDifferences, assertIdUnused } from "./refusals";
 
-
 /** A constraint as a program declares it. */
 export interface DeclaredConstraint {
   readonly kind: Constraint["kind"];
@@ -163,10 +162,7 @@ export function planConstraintDeletion(cib: Cib, kind: Constraint["kind"], id: s
 
 /** Returns the ids of the resources, groups, clones and tags that a declared constraint refers to. */
 export function constraintResourceIds({ attributes, sets = [] }: PreviousConstraint) {
-  const ids = [
-    ...directResourceIds({ attributes }),
-    ...sets.flatMap(({ resources }) => resources),
-  ];
+  const ids = [...directResourceIds({ attributes }), ...sets.flatMap(({ resources }) => resources)];
   return [...new Set(ids)];
 }
 
@@ -643,5 +639,5 @@ export function readConstraint({ element, kind }: Constraint, declared: Declared
  * spelling.
  */
 function readValues(existing: Values, declared: Values, defaults: Values): Record<string, string> {
-return readDeclared(declared, (name) => existing[name] ?? defaults[name], sameConstraintAttribute);
+  return readDeclared(declared, (name) => existing[name] ?? defaults[name], sameConstraintAttribute);
 }

@@ -16,7 +16,6 @@ import {
 import { diffAttributes } from "./primitive";
 import { assertNoDifferences, assertIdUnused } from "./refusals";
 
-
 /** A set of defaults as a program declares it. */
 export interface DeclaredDefaults {
   /** Whether the set holds defaults for resources (`rsc_defaults`) or for operations (`op_defaults`). */

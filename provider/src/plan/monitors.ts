@@ -4,7 +4,6 @@ import type { ConfiguredOperation, Primitive } from "../model/cib";
 import { parseDuration } from "../model/duration";
 import { normalizeRole, type Values } from "../model/values";
 
-
 /** The roles that a monitor can have, as current versions of Pacemaker spell them. */
 const monitorRoles = ["Started", "Stopped", "Promoted", "Unpromoted"];
 

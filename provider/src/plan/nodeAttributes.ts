@@ -17,7 +17,6 @@ import {
 import { planOwnedValues, noOwnedValues, type OwnedValues, type DeclaredValues } from "./values";
 import type { Values } from "../model/values";
 
-
 /** The settings that a program declares for a node. */
 export interface DeclaredNodeSettings extends Pick<DeclaredValues, "what" | "adopts" | "isSecret"> {
   readonly node: string;

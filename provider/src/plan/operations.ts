@@ -26,7 +26,6 @@ import {
   withDefaultIntervals,
 } from "./monitors";
 
-
 /** The attributes of an operation as a program passes them, before they are converted to strings. */
 type InputValues = Readonly<Record<string, string | number | boolean>>;
 
@@ -463,13 +462,13 @@ export function readOperations(
 }
 
 function readOperation(operation: ConfiguredOperation | undefined, declared: InputValues): InputValues {
-return readDeclared(declared, (key) => operationAttribute(operation, key));
+  return readDeclared(declared, (key) => operationAttribute(operation, key));
 }
 
 /** Reads the declared timeouts from the CIB for a refresh. An equivalent duration keeps its declared spelling. */
 export function readTimeouts(primitive: Primitive, declared: Timeouts | undefined): Timeouts | undefined {
-const actualOf = (name: string): string | undefined => operationAttribute(findOperation(primitive, name), "timeout");
-return declared && readDeclared({ ...declared }, actualOf, (_, actual, value) => sameValue("timeout", actual, value));
+  const actualOf = (name: string): string | undefined => operationAttribute(findOperation(primitive, name), "timeout");
+  return declared && readDeclared({ ...declared }, actualOf, (_, actual, value) => sameValue("timeout", actual, value));
 }
 
 /**

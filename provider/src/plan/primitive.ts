@@ -343,7 +343,7 @@ export function readAttributes(
   declared: Readonly<Record<string, string | number | boolean>> | undefined,
   isSame: ValueComparison = sameValue,
 ): Record<string, string | number | boolean> | undefined {
-return declared && readDeclared(declared, (name) => existing[name], isSame);
+  return declared && readDeclared(declared, (name) => existing[name], isSame);
 }
 
 /**

@@ -5,7 +5,6 @@
 import { PacemakerError } from "../common/errors";
 import { sameValue, type Values } from "../model/values";
 
-
 /** The name/value pairs that a Pulumi resource manages, as recorded in its state. */
 export interface OwnedValues {
   /** The values that the program last declared. */

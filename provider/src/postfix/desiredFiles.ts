@@ -6,7 +6,7 @@ import { editMainCf } from "./mainCf";
 import { editMasterCf } from "./masterCf";
 import { builtTableExtensions, findTableTypes, type TableNode } from "./maps";
 import { normalizePem, textForPostfix } from "./declaredText";
-import { visitTextFiles, formatOfTableType, typesByFormat } from "./textFormats";
+import { visitTextFiles, formatOfTableType } from "./textFormats";
 import { expandMainCf, findTableUses, type TableUse } from "./tableUses";
 import { findRedirects, supportedTypes } from "./tableRedirects";
 import { planTable } from "./desiredTable";
@@ -224,7 +224,24 @@ function isBuiltSniTable(uses: readonly TableUse[], path: string): boolean {
  * all.
  */
 function isKnownTableType(type: string): boolean {
-  return type === "nis" || typesByFormat.some(([, types]) => types.includes(type));
+  return [
+    "btree",
+    "cdb",
+    "cidr",
+    "dbm",
+    "hash",
+    "ldap",
+    "lmdb",
+    "memcache",
+    "mysql",
+    "nis",
+    "pcre",
+    "pgsql",
+    "regexp",
+    "sdbm",
+    "sqlite",
+    "texthash",
+  ].includes(type);
 }
 
 /** Returns a desired file with new content that keeps the owner, group and mode of the existing file. */

@@ -72,7 +72,7 @@ export function describeSetupDifferences(
       const isSame = new Set(nodes.map((node) => valuesOf(setups.get(node)!)[key])).size < 2;
       if (isSame) return [];
       const masked = (setup: PostfixSetup): string | undefined => maskHostNames(valuesOf(setup)[key], setup.names);
-const nodesByValue = groupEntries(nodes.map((node) => [masked(setups.get(node)!), node]));
+      const nodesByValue = groupEntries(nodes.map((node) => [masked(setups.get(node)!), node]));
       if (nodesByValue.size < 2) return [];
       const values = [...nodesByValue.values()].map((nodesWithValue) => {
         const value = valuesOf(setups.get(nodesWithValue[0]!)!)[key];

@@ -42,12 +42,15 @@ export function expandMainCf(main: string, defaults: Readonly<Record<string, str
 
 const typeAndPathPattern = /(?<=^|[\s,{!?:])(?:([a-z][a-z0-9]*):)?(\/[^\s,{}]+)/g;
 
-
 /**
  * Replaces `$name`, `${name}` and `$(name)` with their values. A variable that is unknown or refers to itself is left
  * unchanged.
  */
-export function expandVariables(text: string, values: ReadonlyMap<string, string>, expanding: readonly string[]): string {
+export function expandVariables(
+  text: string,
+  values: ReadonlyMap<string, string>,
+  expanding: readonly string[],
+): string {
   return text.replace(/\$(?:\w+|\{\w+\}|\(\w+\))/g, (variable) => {
     const name = variable.replace(/\W/g, "");
     const value = values.get(name);

@@ -13,7 +13,7 @@ import { findPaths, type TableUse } from "./tableUses";
  */
 export type TextFormat = "table" | "patterns" | "list" | "recipients" | "settings" | "text";
 
-export const typesByFormat: readonly (readonly [TextFormat, readonly string[]])[] = [
+const typesByFormat: readonly (readonly [TextFormat, readonly string[]])[] = [
   ["table", ["btree", "cdb", "cidr", "dbm", "hash", "lmdb", "sdbm", "texthash"]],
   ["patterns", ["pcre", "regexp"]],
   ["settings", ["ldap", "memcache", "mongodb", "mysql", "pgsql", "sqlite"]],

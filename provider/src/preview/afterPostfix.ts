@@ -51,7 +51,7 @@ export async function reportMembersAfterPostfix(deployment: Deployment, checked:
         snapshot?.setup ?? { main: {}, master: {} },
       );
       const uses = node === "" ? [] : await findServerUses(session, node, settings).catch(() => []);
-for (const problem of findLateServers(members, id, uses, snapshot?.listeners))
+      for (const problem of findLateServers(members, id, uses, snapshot?.listeners))
         if (session.reporter.isFirst("finding", afterPostfixRule, problem.object))
           session.reporter.finding({ name: afterPostfixRule, ...problem });
     }

@@ -148,4 +148,3 @@ function reportRefusal(session: ClusterSession, change: PendingChange, error: un
 function formatNames(changes: readonly PendingChange[]): string {
   return changes.map(({ what }) => what).join(", ");
 }
-

@@ -10,7 +10,7 @@ import { groupEntries } from "../common/groups";
  */
 export function describeTransitionDiff(diff: TransitionDiff): string | undefined {
   const actions = actionsCausedByChange(diff);
-const resources = groupEntries(actions.map((action) => [formatAction(action).join("\n"), action.resource]));
+  const resources = groupEntries(actions.map((action) => [formatAction(action).join("\n"), action.resource]));
   const parts = [...resources].map(([key, names]) => {
     const [verb, place] = key.split("\n");
     return `${verb} ${joinWithAnd(names)}${place}`;
@@ -98,4 +98,3 @@ function formatAction({ action, node, source, target, blocked }: SimulatedAction
   if (target === undefined) return [verb, source ? ` on ${source}` : ""];
   return [verb, `${source ? ` from ${source}` : ""} to ${target}`];
 }
-

@@ -26,7 +26,6 @@ export interface Replication {
   readonly failedStarts: Readonly<Record<string, string>>;
 }
 
-
 /** Prints the state of a device, which may be given by one of its links. Any user can run it. */
 const script = `PATH=$PATH:/usr/sbin:/sbin; device=$(readlink -f "$1"); minor=\${device#/dev/drbd}
 grep -s -A1 "^ *$minor: cs:" /proc/drbd && timeout 5 drbdsetup get-gi "$minor"`;

@@ -212,7 +212,7 @@ function createClient(ssh: Ssh, wire: Wire, endpoint: Endpoint, timeouts: SshTim
       client.closed = true;
       client.ref();
       ssh.end();
-await withTimeoutFallback(timeouts.close, closed, () => void wire.stream.destroy());
+      await withTimeoutFallback(timeouts.close, closed, () => void wire.stream.destroy());
       client.unref();
     },
   };

@@ -57,4 +57,3 @@ export function createPasswordGuard(maxWaitMs: number): PasswordGuard {
     undecided: endAttempt,
   };
 }
-

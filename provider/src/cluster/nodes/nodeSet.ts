@@ -175,8 +175,8 @@ export async function withNodeFailover<Result>(
 
 /** Whether the promise resolves or rejects within the given time. */
 function settlesWithin(work: Promise<unknown>, timeoutMs: number): Promise<boolean> {
-const settled = Promise.allSettled([work]).then(() => true);
-return withTimeoutFallback(timeoutMs, settled, () => false);
+  const settled = Promise.allSettled([work]).then(() => true);
+  return withTimeoutFallback(timeoutMs, settled, () => false);
 }
 
 /**

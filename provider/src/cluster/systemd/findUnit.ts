@@ -175,7 +175,6 @@ function assertUnitUsable(resource: string, declared: string, nodeUnits: readonl
     );
 }
 
-
 const isWrapperOf = (wrapper: Unit, { name }: Unit): boolean => wrappedInstances(wrapper).includes(name);
 
 /** Returns the wrappers that start the unit, followed by the unit itself. */

@@ -61,7 +61,7 @@ function restoreCommand({ name, wasEnabled, wasStopped }: UnitChange): string[] 
  * node-02`.
  */
 export function formatRestoreCommands(changes: readonly UnitChange[]): string {
-return formatWithNodes(changes, (change) => `"systemctl ${quoteArgv(restoreCommand(change).slice(1))}"`);
+  return formatWithNodes(changes, (change) => `"systemctl ${quoteArgv(restoreCommand(change).slice(1))}"`);
 }
 
 /** Formats the changed units with their nodes, such as `postfix on node-01, node-02`. */
@@ -70,6 +70,6 @@ export function formatChangedUnits(changes: readonly UnitChange[]): string {
 }
 
 function formatWithNodes(changes: readonly UnitChange[], textOf: (change: UnitChange) => string): string {
-const nodes = groupEntries(changes.map((change) => [textOf(change), change.clusterNode.node]));
+  const nodes = groupEntries(changes.map((change) => [textOf(change), change.clusterNode.node]));
   return [...nodes].map(([name, names]) => `${name} on ${names.sort().join(", ")}`).join("; ");
 }

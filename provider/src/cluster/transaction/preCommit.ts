@@ -44,4 +44,3 @@ export async function rollBackPreCommitHook(hook: PreCommitHook, error: unknown)
     ...(error instanceof PacemakerError && error.host !== undefined ? [error.host] : []),
   );
 }
-

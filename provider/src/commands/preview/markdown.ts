@@ -30,7 +30,7 @@ export function formatPreviewMarkdown(report: DryRunReport, helperUrns?: Readonl
     ...(rows.length > 0
       ? ["| resource | kind | change | effect |", "|---|---|---|---|", ...rows, ""]
       : ["No resource of this cluster changes.", ""]),
-...sections.flatMap(([title, items]) => [title, "", ...items.map((item) => `- ${escapeInline(item)}`), ""]),
+    ...sections.flatMap(([title, items]) => [title, "", ...items.map((item) => `- ${escapeInline(item)}`), ""]),
     ...(survives === undefined ? [] : [survives, ""]),
     ...(pending === undefined ? [] : [`Regardless of this program, the cluster is about to ${pending}.`, ""]),
   ].join("\n");
@@ -45,8 +45,6 @@ export function formatFailureMarkdown(errors: readonly string[]): string {
     ...errors.map((error) => `${indent(error)}\n`),
   ].join("\n");
 }
-
-
 
 /** Escapes text for a table cell or a list item, so that it cannot start an HTML tag, a new cell or a new line. */
 function escapeInline(text: string): string {

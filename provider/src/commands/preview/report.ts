@@ -130,7 +130,10 @@ const leadingKinds = ["floatingIp", "systemdResource", "resourceGroup"];
  *
  * @param helperUrns the result of `findHealthyHelpers`
  */
-export function arrangeResults(report: DryRunReport, helperUrns?: ReadonlySet<string>): { listed: ResourceResult[]; helpers: string; unchangedCount: number } {
+export function arrangeResults(
+  report: DryRunReport,
+  helperUrns?: ReadonlySet<string>,
+): { listed: ResourceResult[]; helpers: string; unchangedCount: number } {
   const notable = report.results.filter((one) => one.outcome !== "unchanged" || effectsOn(report, one).length > 0);
   const isFolded = (one: ResourceResult): boolean =>
     helperUrns?.has(one.urn) === true && effectsOn(report, one).every(({ what }) => what !== "is blocked");
@@ -149,7 +152,9 @@ function summarizeHelpers(report: DryRunReport, results: readonly ResourceResult
     outcome !== "not looked at" ? formatOutcome(outcome) : verb === "create" ? "created" : "changed";
   const byWord = groupEntries(results.map((result) => [wordFor(result), result]));
   const effects = new Set(results.flatMap((result) => effectsOn(report, result)));
-  return [...[...byWord].map(([word, { length }]) => `${length} ${word}`), ...formatEffectCounts([...effects])].join(", ");
+  return [...[...byWord].map(([word, { length }]) => `${length} ${word}`), ...formatEffectCounts([...effects])].join(
+    ", ",
+  );
 }
 
 /** Returns the titles and the items of the lists that follow the results. `code` marks up an id or a command. */
@@ -212,7 +217,9 @@ function nodesByResource({
 export function summarizeReport({ effects, results }: DryRunReport): string {
   const counts = formatEffectCounts(effects.filter(({ isUnit }) => !isUnit));
   // Units that stop on the same nodes are reported together.
-  const unitsByNodes = groupEntries(effects.filter(({ isUnit }) => isUnit).map(({ resource, from }) => [from.join(", "), resource]));
+  const unitsByNodes = groupEntries(
+    effects.filter(({ isUnit }) => isUnit).map(({ resource, from }) => [from.join(", "), resource]),
+  );
   const refused = results.filter(({ outcome }) => outcome === "refused").length;
   return [
     counts.length > 0 ? counts.join(", ") : "nothing stops, moves or starts",

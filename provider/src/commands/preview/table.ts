@@ -35,15 +35,12 @@ export function formatPreviewTable(report: DryRunReport, helperUrns?: ReadonlySe
   return [
     `Cluster of ${hosts.join(", ")}:`,
     ...lines,
-...(helpers === "" ? [] : [`    helpers of this package: ${helpers}`]),
+    ...(helpers === "" ? [] : [`    helpers of this package: ${helpers}`]),
     ...(unchangedCount > 0 ? [`    ${unchangedCount} unchanged`] : []),
-...sections.flatMap(([title, items]) => [title, ...items.map((item) => `    ${item}`)]),
+    ...sections.flatMap(([title, items]) => [title, ...items.map((item) => `    ${item}`)]),
     ...(survives === undefined ? [] : [survives]),
     ...(pending === undefined ? [] : [`Regardless of this program, the cluster is about to ${pending}.`]),
     `In total: ${summarizeReport(report)}.`,
     "",
   ].join("\n");
 }
-
-
-

@@ -206,5 +206,5 @@ async function noKeyError(
 }
 
 function logInToAny({ pool }: Cli, login: Connection, isFinal: (error: unknown) => boolean): Promise<unknown> {
-return firstSuccessful(login.hosts, DEFAULT_SSH_TIMEOUTS.headStart, (host) => pool.openHost(login, host), isFinal);
+  return firstSuccessful(login.hosts, DEFAULT_SSH_TIMEOUTS.headStart, (host) => pool.openHost(login, host), isFinal);
 }

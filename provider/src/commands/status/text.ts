@@ -34,7 +34,7 @@ export function formatStatusReport(report: StatusReport, connectionWords = ""): 
     ...(resources.length > 0
       ? formatRows(rows.map((row) => resourceCells(row, ready)))
       : ["  The cluster has no resources."]),
-...(helpers.length > 0 ? wrapText(helpers.join(", "), "   helpers running: ") : []),
+    ...(helpers.length > 0 ? wrapText(helpers.join(", "), "   helpers running: ") : []),
     ...formatSection("Last failovers", formatFailovers({ ...report, failovers })),
     ...formatSection(
       "Notes",
@@ -54,9 +54,13 @@ export function formatStatusReport(report: StatusReport, connectionWords = ""): 
 }
 
 /** Returns the ids of the package's agents that are healthy, and all other rows. Those of the agents come last. */
-function foldHelpers({ resources, remarks }: StatusReport, ready: readonly string[]): { rows: ResourceRow[]; helpers: string[] } {
+function foldHelpers(
+  { resources, remarks }: StatusReport,
+  ready: readonly string[],
+): { rows: ResourceRow[]; helpers: string[] } {
   const agents = resources.filter(({ id, agent }) => agent === packageAgent(id));
-  const withClone = ({ id }: ResourceRow): ResourceRow[] => resources.filter((row) => [id, hotStandbyCloneId(id)].includes(row.id));
+  const withClone = ({ id }: ResourceRow): ResourceRow[] =>
+    resources.filter((row) => [id, hotStandbyCloneId(id)].includes(row.id));
   const isHealthy = ({ id, kind, state, nodes }: ResourceRow): boolean =>
     state === "runs" &&
     (kind !== "clone" || ready.every((node) => nodes.includes(node))) &&
@@ -64,7 +68,10 @@ function foldHelpers({ resources, remarks }: StatusReport, ready: readonly strin
   const healthy = agents.filter((agent) => withClone(agent).every(isHealthy));
   const agentRows = agents.flatMap(withClone);
   const troubled = agents.filter((agent) => !healthy.includes(agent)).flatMap(withClone);
-  return { rows: [...resources.filter((row) => !agentRows.includes(row)), ...troubled], helpers: healthy.map(({ id }) => id) };
+  return {
+    rows: [...resources.filter((row) => !agentRows.includes(row)), ...troubled],
+    helpers: healthy.map(({ id }) => id),
+  };
 }
 
 /** Formats the summary of the cluster, with the time aligned to the right. */

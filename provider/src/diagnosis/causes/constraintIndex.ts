@@ -8,7 +8,6 @@ export interface SetMember {
   readonly role?: string;
 }
 
-
 /** Returns the references in a resource set, each with the role of the set. */
 export function setMembersOf(set: XmlElement): SetMember[] {
   const { role } = set.attributes;

@@ -181,9 +181,7 @@ export function activeNodesOf(evidence: Evidence, id: string, role?: string): st
   const resource = placement.objects.get(id);
   const nodesByPart = runnablePartsOf(evidence, id).map((primitive) =>
     (simulated.instances.get(primitive) ?? [])
-      .filter((instance) =>
-        isPromoted(role) ? isPromoted(instance.role) : instance.role !== "Stopped",
-      )
+      .filter((instance) => (isPromoted(role) ? isPromoted(instance.role) : instance.role !== "Stopped"))
       .flatMap(({ nodes }) => nodes)
       .flatMap((node) => hostNodesOf(evidence, node)),
   );
@@ -234,4 +232,3 @@ export function joinWithAnd(names: readonly string[]): string {
 export function isPromoted(role: string | undefined): boolean {
   return /^(promoted|master)$/i.test(role ?? "");
 }
-

@@ -7,7 +7,14 @@ import { infinityScore, formatScore, parseScore } from "../../model/score";
 import { isFalse, resolvedChildren, type Placement } from "../../model/placement";
 import { child, children, type XmlElement } from "../../model/xml";
 import { findConstraintsOn, isCliConstraint, type IndexedConstraint } from "./constraintIndex";
-import { joinWithAnd, referencedSubjects, isPromoted, type ConfigurationEvidence, type Evidence, type NodeCause } from "./evidence";
+import {
+  joinWithAnd,
+  referencedSubjects,
+  isPromoted,
+  type ConfigurationEvidence,
+  type Evidence,
+  type NodeCause,
+} from "./evidence";
 import { commandRemedy, operatorRemedy, subjectIs, type Diagnostic, type Remedy } from "../diagnostic";
 import { matchesResourcePattern } from "../../model/references";
 
@@ -154,10 +161,9 @@ function affectedSubjects(
   ];
 }
 
-
 /** Whether an `rsc-pattern` matches a resource. Pacemaker matches only top-level resources, not their children. */
 function matchesPattern({ objects }: Placement, pattern: string, id: string): boolean {
-return objects.get(id)?.parent === undefined && matchesResourcePattern(pattern, id);
+  return objects.get(id)?.parent === undefined && matchesResourcePattern(pattern, id);
 }
 
 /** A score that a location constraint gives to a node, and the rule that gives it, if any. */

@@ -1,5 +1,11 @@
 /** Diagnoses the meta attributes and cluster settings that keep a resource stopped or unmanaged. */
-import { isCloneOrBundle, describeMetaSource, resolveMeta, commandToRemoveMeta, unmanagingSettings } from "../../model/inherited";
+import {
+  isCloneOrBundle,
+  describeMetaSource,
+  resolveMeta,
+  commandToRemoveMeta,
+  unmanagingSettings,
+} from "../../model/inherited";
 import { stagedMark } from "../../model/markNames";
 import { resourceAndAncestors, isFalse, isTrue } from "../../model/placement";
 import { joinWithAnd, pcsCommandFor, usableNodes, type Evidence } from "./evidence";
@@ -166,17 +172,17 @@ export function findUnmanagedSource(
   id: string,
 ): { holder: string; command: string } | undefined {
   const found = unmanagingSettings(placement, id, now).at(-1);
-if (!found) return undefined;
-const [name, setting] = found;
-    const isSetDirectly =
-      name === "is-managed" &&
-      !setting.isRuled &&
-      !setting.isBehind &&
-      (setting.by === "itself" || setting.by === "parent");
-    return isSetDirectly
-      ? undefined
-      : {
-          holder: `${describeMetaSource(setting)} (${name}=${setting.value})`,
-          command: commandToRemoveMeta(setting, name),
-        };
+  if (!found) return undefined;
+  const [name, setting] = found;
+  const isSetDirectly =
+    name === "is-managed" &&
+    !setting.isRuled &&
+    !setting.isBehind &&
+    (setting.by === "itself" || setting.by === "parent");
+  return isSetDirectly
+    ? undefined
+    : {
+        holder: `${describeMetaSource(setting)} (${name}=${setting.value})`,
+        command: commandToRemoveMeta(setting, name),
+      };
 }

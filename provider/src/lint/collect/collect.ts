@@ -61,9 +61,10 @@ export async function collectLintEvidence(
         const nodeStatus = status.nodes.find(({ name }) => name === node);
         if (!nodeStatus?.online) throw new PacemakerError("connect", `${node} is offline.`);
         const snapshot = await inspectNode(session, node, targets);
-const postfix = new Map<string, PostfixSnapshot>();
-for (const [instance, one] of snapshot.postfix) postfix.set(instance, { ...one, uses: await findServerUses(session, node, one.setup) });
-nodes.set(node, { ...snapshot, postfix });
+        const postfix = new Map<string, PostfixSnapshot>();
+        for (const [instance, one] of snapshot.postfix)
+          postfix.set(instance, { ...one, uses: await findServerUses(session, node, one.setup) });
+        nodes.set(node, { ...snapshot, postfix });
       } catch (error) {
         unseen.push({ node, error: asPacemakerError(error) });
       }
@@ -121,7 +122,12 @@ export function findServerUses(session: NodeClient, node: string, settings: Post
   return runScript(session, node, serverUsesProgram(settings), (text) => JSON.parse(text) as ServerUse[]);
 }
 
-async function runScript<Result>(session: NodeClient, node: string, stdin: string, parse: (text: string) => Result): Promise<Result> {
+async function runScript<Result>(
+  session: NodeClient,
+  node: string,
+  stdin: string,
+  parse: (text: string) => Result,
+): Promise<Result> {
   const clusterNode = await findNodeByName(session, node);
   if (!clusterNode)
     throw new PacemakerError(

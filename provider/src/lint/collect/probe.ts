@@ -28,7 +28,6 @@ interface Job {
   readonly stdin?: string;
 }
 
-
 /** The results of the commands that batch.py ran, by job name. */
 export type JobResults = Readonly<Record<string, ExecResult | undefined>>;
 

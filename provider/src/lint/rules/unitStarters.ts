@@ -8,7 +8,6 @@ import type { UnitStart } from "../../cluster/systemd/outsideStarts";
 /** The systemd units of one node, by primary name and by alias. */
 type Units = ReadonlyMap<string, Unit>;
 
-
 export const unitStarterRules = {
   "started-by-unit": ({ cib, nodes }) => {
     const unitsByNode = [...nodes].map(([node, { units }]) => ({

@@ -11,7 +11,8 @@ import { deleteConstraint } from "./delete";
 import { refreshConstraint } from "./read";
 import type { ConstraintInputs } from "./schema";
 
-type SharedMembers = FamilyMembers | "blocksStart" | "read" | "record" | "isRecordOutdated" | "importedOutputs" | "normalize";
+type SharedMembers =
+  FamilyMembers | "blocksStart" | "read" | "record" | "isRecordOutdated" | "importedOutputs" | "normalize";
 
 /** Returns the handlers for a constraint type. */
 export function constraintLifecycle<Inputs extends ConstraintInputs>(

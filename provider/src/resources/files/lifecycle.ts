@@ -267,14 +267,16 @@ function reportPlannedChanges(
   { session, resource, isUnproven }: DeclaredFiles,
   { nodePlans, down, status }: RolloutPlan,
 ): void {
-  const nodesByWork = groupEntries(nodePlans
-    .filter(({ plan }) => !isFilesPlanEmpty(plan))
-    .map(({ target, plan }) => [describeWork(target, plan), target.node + (target.isActive ? " (active, last)" : "")]));
-  const parts = [...nodesByWork].map(([work, nodes]) => `${work} on ${nodes.join(", ")}`);
-  session.reporter.preview(
-    resource,
-    `this change will ${parts.join("; ") || "not replace any file"}.`,
+  const nodesByWork = groupEntries(
+    nodePlans
+      .filter(({ plan }) => !isFilesPlanEmpty(plan))
+      .map(({ target, plan }) => [
+        describeWork(target, plan),
+        target.node + (target.isActive ? " (active, last)" : ""),
+      ]),
   );
+  const parts = [...nodesByWork].map(([work, nodes]) => `${work} on ${nodes.join(", ")}`);
+  session.reporter.preview(resource, `this change will ${parts.join("; ") || "not replace any file"}.`);
   const hasServices = [...(status?.resources.values() ?? [])].some(
     ({ active, agent }) => active && !agent.startsWith("stonith:"),
   );

@@ -8,7 +8,6 @@ import { postfixFilePaths, resolvePostfixPath } from "../../postfix/desiredFiles
 import { account, content, file, mode, namedFiles } from "./schema";
 import { text, controlCharacter } from "../../lifecycle/schema";
 
-
 const expectedMainValue = `a string, a number, true or false, a list of strings, null, or { perNode: { NODE: value } }`;
 
 const mainError = { error: `must be ${expectedMainValue}, without line breaks` };

@@ -4,7 +4,6 @@ import type { Primitive } from "../../model/cib";
 import { toTypedValues } from "../../model/typedValues";
 import type { Values } from "../../model/values";
 
-
 /**
  * Returns the imported inputs that FloatingIp and SystemdResource have in common. `monitorInterval` is a placeholder,
  * which the type's `read` handler replaces with the value from the CIB.

@@ -74,7 +74,6 @@ interface SharedOutputs {
   exactOptions?: true;
 }
 
-
 /** Returns every required handler except `read` for a resource type that manages one primitive. */
 export function primitiveLifecycle<Inputs extends PrimitiveInputs>(
   hooks: PrimitiveHooks<Inputs>,

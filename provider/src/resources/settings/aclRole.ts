@@ -80,7 +80,6 @@ const toDeclared = (inputs: Inputs): DeclaredAclRole => ({
   groups: inputs.groups ?? [],
 });
 
-
 /** Returns warnings if the role has no effect, or if it may lock out the user that the provider logs in as. */
 function findRoleWarnings(cib: Cib, inputs: Inputs): string[] {
   const { users = [], groups = [], permissions, connection } = inputs;

@@ -92,7 +92,6 @@ interface SettingsDefinition<Inputs, Outputs> {
   readonly verify?: (session: ClusterSession, inputs: Inputs) => Promise<void>;
 }
 
-
 /** Returns the handlers for a settings type. */
 export function settingsLifecycle<Inputs extends CommonInputs, Outputs>({
   plan,

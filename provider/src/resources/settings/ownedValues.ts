@@ -4,7 +4,6 @@ import type { Cib } from "../../model/cib";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Values } from "../../model/values";
 
-
 /**
  * Leaves out the settings that have an owner mark. A stack has created them, so the value that a resource finds is not
  * an original one. Restoring it would keep the setting after its owner's delete, or bring it back.
