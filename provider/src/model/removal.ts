@@ -12,7 +12,7 @@ import {
   dissolveGroup,
   removeFromGroup,
   removeFromTag,
-  replaceResource,
+  replaceByXPath,
   uncloneResource,
   type PcsCommand,
 } from "../pcs/commands";
@@ -33,7 +33,7 @@ export function removeMembersCommands(cib: Cib, { id, members }: Group, removedI
   return [
     ...(others.length > 0 ? [removeFromGroup(id, others)] : []),
     ...deleteReferencesCommands(id),
-    replaceResource(`/cib/configuration/resources//group[@id="${id}"]`, renderXml(lastMemberElement)),
+    replaceByXPath(`/cib/configuration/resources//group[@id="${id}"]`, renderXml(lastMemberElement)),
   ];
 }
 
@@ -43,7 +43,7 @@ export function uncloneCommands(cib: Cib, clone: Clone): PcsCommand[] {
   const cloned = cib.primitives.get(content) ?? cib.groups.get(content);
   const element = cloned?.source?.element;
   return cib.hasTemplates && element
-    ? [replaceResource(`/cib/configuration/resources//${elementNameOf(clone)}[@id="${id}"]`, renderXml(element))]
+    ? [replaceByXPath(`/cib/configuration/resources//${elementNameOf(clone)}[@id="${id}"]`, renderXml(element))]
     : [uncloneResource(content)];
 }
 

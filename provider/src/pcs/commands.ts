@@ -108,12 +108,9 @@ export function writeFencingLevel(
 
 /** Replaces the device list of a fencing level. */
 export function changeFencingLevel(id: string, devices: readonly string[]): PcsCommand {
-  return [
-    cibadminWord,
-    "--modify",
-    "--xml-text",
+  return modify(
     `<configuration><fencing-topology><fencing-level id="${escapeXml(id)}" devices="${escapeXml(devices.join(","))}"/></fencing-topology></configuration>`,
-  ];
+  );
 }
 
 /** The first word of a cibadmin command. Any other command is run with pcs. */
@@ -172,8 +169,7 @@ export function setOperation(id: string, operation: string, attributes: Readonly
  * the same name, and would drop its nested elements.
  */
 export function changeOperation(id: string, attributes: Readonly<Record<string, string>>): PcsCommand {
-  const pairs = Object.entries({ id, ...attributes }).map(([name, value]) => `${name}="${escapeXml(value)}"`);
-  return [cibadminWord, "--modify", "--xml-text", `<op ${pairs.join(" ")}/>`];
+  return modify(`<op${formatAttributes({ id, ...attributes })}/>`);
 }
 
 /**
@@ -181,15 +177,7 @@ export function changeOperation(id: string, attributes: Readonly<Record<string, 
  * elements.
  */
 export function replaceOperation(id: string, xml: string): PcsCommand {
-  return [
-    cibadminWord,
-    "--replace",
-    "--force",
-    "--xpath",
-    `/cib/configuration/resources//op[@id="${id}"]`,
-    "--xml-text",
-    xml,
-  ];
+  return replaceByXPath(`/cib/configuration/resources//op[@id="${id}"]`, xml);
 }
 
 /** Sets a primitive's utilization attributes. Returns no command if `values` is empty. */
@@ -265,15 +253,9 @@ export function modifyResourceSet(
   values: readonly { id: string; name: string; value: string }[],
 ): PcsCommand {
   const score = set.score === undefined ? "" : ` score="${set.score}"`;
-  const pairs = values.map(
-    (pair) => `<nvpair id="${escapeXml(pair.id)}" name="${escapeXml(pair.name)}" value="${escapeXml(pair.value)}"/>`,
+  return modify(
+    `<${elementName} id="${escapeXml(id)}"><${setName} id="${escapeXml(set.id)}"${score}>${formatPairs(values)}</${setName}></${elementName}>`,
   );
-  return [
-    cibadminWord,
-    "--modify",
-    "--xml-text",
-    `<${elementName} id="${escapeXml(id)}"><${setName} id="${escapeXml(set.id)}"${score}>${pairs.join("")}</${setName}></${elementName}>`,
-  ];
 }
 
 /** Sets cluster properties. An empty value removes the property. */
@@ -286,12 +268,9 @@ export const clusterMarksSetId = "pulumi-cluster-marks";
 
 /** Sets marks of the cluster, and creates their set if it does not exist. The name of a mark is also its id. */
 export function writeClusterMarks(marks: Readonly<Record<string, string>>): PcsCommand {
-  const pairs = Object.entries(marks).map(
-    ([name, value]) => `<nvpair id="${escapeXml(name)}" name="${escapeXml(name)}" value="${escapeXml(value)}"/>`,
-  );
-  const set = `<cluster_property_set id="${clusterMarksSetId}">${pairs.join("")}</cluster_property_set>`;
-  const xml = `<configuration><crm_config>${set}</crm_config></configuration>`;
-  return Object.assign([cibadminWord, "--modify", "--allow-create", "--xml-text", xml], { clusterMarks: marks });
+  const values = Object.entries(marks).map(([name, value]) => ({ id: name, name, value }));
+  const set = `<cluster_property_set id="${clusterMarksSetId}">${formatPairs(values)}</cluster_property_set>`;
+  return Object.assign(mergeInto("crm_config", set), { clusterMarks: marks });
 }
 
 /** Removes marks of the cluster, and their set if it becomes empty. */
@@ -306,29 +285,13 @@ export function modifySectionSet(
   setId: string,
   values: readonly { id: string; name: string; value: string }[],
 ): PcsCommand {
-  const pairs = values.map(
-    (pair) => `<nvpair id="${escapeXml(pair.id)}" name="${escapeXml(pair.name)}" value="${escapeXml(pair.value)}"/>`,
-  );
-  return [
-    cibadminWord,
-    "--modify",
-    "--scope",
-    section,
-    "--xml-text",
-    `<${setName} id="${escapeXml(setId)}">${pairs.join("")}</${setName}>`,
-  ];
+  return modify(`<${setName} id="${escapeXml(setId)}">${formatPairs(values)}</${setName}>`, "--scope", section);
 }
 
 /** Adds a remote or guest node to `<nodes>`. The entry is needed to store the node's attributes and utilization. */
 export function addRemoteNode(node: string): PcsCommand {
   const name = escapeXml(node);
-  return [
-    cibadminWord,
-    "--modify",
-    "--allow-create",
-    "--xml-text",
-    `<configuration><nodes><node id="${name}" uname="${name}" type="remote"/></nodes></configuration>`,
-  ];
+  return mergeInto("nodes", `<node id="${name}" uname="${name}" type="remote"/>`);
 }
 
 /** Sets a node attribute. An empty value removes the attribute, which must exist in that case. */
@@ -338,7 +301,7 @@ export function setNodeAttribute(node: string, name: string, value: string): Pcs
 
 /** Changes the value of the `<nvpair>` with the given id, anywhere in the CIB. */
 export function changeNvpair(id: string, value: string): PcsCommand {
-  return [cibadminWord, "--modify", "--xml-text", `<nvpair id="${escapeXml(id)}" value="${escapeXml(value)}"/>`];
+  return modify(`<nvpair id="${escapeXml(id)}" value="${escapeXml(value)}"/>`);
 }
 
 /**
@@ -392,26 +355,14 @@ export function deleteDefaults(scope: DefaultsScope, id: string): PcsCommand {
 
 /** Changes the score of an attribute set. Uses cibadmin, because pcs cannot change the score. */
 export function changeSetScore(section: string, setName: string, id: string, score: string): PcsCommand {
-  return [
-    cibadminWord,
-    "--modify",
-    "--scope",
-    section,
-    "--xml-text",
-    `<${setName} id="${escapeXml(id)}" score="${escapeXml(score)}"/>`,
-  ];
+  return modify(`<${setName} id="${escapeXml(id)}" score="${escapeXml(score)}"/>`, "--scope", section);
 }
 
 /**
  * Adds an operation, given as XML, to the primitive itself. Operations from a template or an `id-ref` are not changed.
  */
 export function addOperation(resource: string, xml: string): PcsCommand {
-  return [
-    cibadminWord,
-    "--modify",
-    "--xml-text",
-    `<primitive id="${escapeXml(resource)}"><operations>${xml}</operations></primitive>`,
-  ];
+  return modify(`<primitive id="${escapeXml(resource)}"><operations>${xml}</operations></primitive>`);
 }
 
 /** Adds members to a group, at the end or at the given position. Creates the group if it does not exist. */
@@ -447,26 +398,17 @@ export function createConstraint(
   name: "rsc_colocation" | "rsc_order",
   attributes: Readonly<Record<string, string>>,
 ): PcsCommand {
-  const pairs = Object.entries(attributes).map(([key, value]) => `${key}="${escapeXml(value)}"`);
-  return [cibadminWord, "--create", "--scope", "constraints", "--xml-text", `<${name} ${pairs.join(" ")}/>`];
+  return createIn("constraints", `<${name}${formatAttributes(attributes)}/>`);
 }
 
 /** Creates any type of constraint from its XML. */
 export function addConstraint(xml: string): PcsCommand {
-  return [cibadminWord, "--create", "--scope", "constraints", "--xml-text", xml];
+  return createIn("constraints", xml);
 }
 
 /** Replaces a constraint's XML in one step. */
 export function replaceConstraint(id: string, xml: string): PcsCommand {
-  return [
-    cibadminWord,
-    "--replace",
-    "--force",
-    "--xpath",
-    `/cib/configuration/constraints/*[@id="${id}"]`,
-    "--xml-text",
-    xml,
-  ];
+  return replaceByXPath(`/cib/configuration/constraints/*[@id="${id}"]`, xml);
 }
 
 /** Removes a group and keeps its members. */
@@ -493,14 +435,7 @@ export function clearFailureRecords(id: string): PcsCommand[] {
 
 /** Creates a Dummy primitive in a copy of the CIB, as a placeholder for a primitive that does not exist yet. */
 export function createPlaceholderPrimitive(id: string): PcsCommand {
-  return [
-    cibadminWord,
-    "--create",
-    "--scope",
-    "resources",
-    "--xml-text",
-    `<primitive id="${escapeXml(id)}" class="ocf" provider="pacemaker" type="Dummy"/>`,
-  ];
+  return createIn("resources", `<primitive id="${escapeXml(id)}" class="ocf" provider="pacemaker" type="Dummy"/>`);
 }
 
 /**
@@ -512,10 +447,10 @@ export function deleteUnreferencedPrimitive(id: string): PcsCommand {
 }
 
 /**
- * Replaces the resource that the XPath selects with the given XML. The replacement is one step, so references to a
+ * Replaces the element that the XPath selects with the given XML. The replacement is one step, so references to a
  * resource in the new XML stay valid throughout.
  */
-export function replaceResource(xpath: string, xml: string): PcsCommand {
+export function replaceByXPath(xpath: string, xml: string): PcsCommand {
   return [cibadminWord, "--replace", "--force", "--xpath", xpath, "--xml-text", xml];
 }
 
@@ -525,13 +460,7 @@ export function replaceResource(xpath: string, xml: string): PcsCommand {
  */
 export function writeTag(id: string, resources: readonly string[]): PcsCommand {
   const references = resources.map((resource) => `<obj_ref id="${escapeXml(resource)}"/>`);
-  return [
-    cibadminWord,
-    "--modify",
-    "--allow-create",
-    "--xml-text",
-    `<configuration><tags><tag id="${escapeXml(id)}">${references.join("")}</tag></tags></configuration>`,
-  ];
+  return mergeInto("tags", `<tag id="${escapeXml(id)}">${references.join("")}</tag>`);
 }
 
 /** An attribute set to write to an alert or to an alert recipient. */
@@ -554,28 +483,15 @@ export interface AlertElement {
  * for the alert and for each recipient, and their ids would have to be queried first.
  */
 export function writeAlert(alert: AlertElement, recipients: readonly AlertElement[]): PcsCommand {
-  const formatAttributes = (pairs: Readonly<Record<string, string | undefined>>) =>
-    Object.entries(pairs)
-      .flatMap(([name, value]) => (value === undefined ? [] : [` ${name}="${escapeXml(value)}"`]))
-      .join("");
   const renderElement = (tag: string, { id, attributes, description, sets }: AlertElement, inner = ""): string =>
     `<${tag}${formatAttributes({ id, ...attributes, description })}>` +
     sets
-      .map(
-        ({ kind, id: set, pairs }) =>
-          `<${kind}${formatAttributes({ id: set })}>${pairs.map((pair) => `<nvpair${formatAttributes(pair)}/>`).join("")}</${kind}>`,
-      )
+      .map(({ kind, id: set, pairs }) => `<${kind}${formatAttributes({ id: set })}>${formatPairs(pairs)}</${kind}>`)
       .join("") +
     `${inner}</${tag}>`;
   const inner = recipients.map((recipient) => renderElement("recipient", recipient)).join("");
   return withSecrets(
-    [
-      cibadminWord,
-      "--modify",
-      "--allow-create",
-      "--xml-text",
-      `<configuration><alerts>${renderElement("alert", alert, inner)}</alerts></configuration>`,
-    ],
+    mergeInto("alerts", renderElement("alert", alert, inner)),
     // Treat all instance attribute values as secrets, because this function cannot tell which of them are.
     [alert, ...recipients].flatMap(({ sets }) =>
       sets.flatMap(({ kind, pairs }) => (kind === "instance_attributes" ? pairs.map(({ value }) => value) : [])),
@@ -605,32 +521,16 @@ export function writeAclRole(
   description: string | undefined,
   permissions: readonly (AclPermission & { readonly id: string })[],
 ): PcsCommand {
-  const formatAttributes = (pairs: Readonly<Record<string, string | undefined>>) =>
-    Object.entries(pairs)
-      .flatMap(([name, value]) => (value === undefined ? [] : [` ${name}="${escapeXml(value)}"`]))
-      .join("");
   const inner = permissions.map(
     ({ id: permissionId, access, xpath, reference }) =>
       `<acl_permission${formatAttributes({ id: permissionId, kind: access, xpath, reference })}/>`,
   );
-  return [
-    cibadminWord,
-    "--modify",
-    "--allow-create",
-    "--xml-text",
-    `<configuration><acls><acl_role${formatAttributes({ id, description })}>${inner.join("")}</acl_role></acls></configuration>`,
-  ];
+  return mergeInto("acls", `<acl_role${formatAttributes({ id, description })}>${inner.join("")}</acl_role>`);
 }
 
 /** Assigns an ACL role to a user or group, and adds the user or group to the CIB if it is missing. */
 export function assignAclRole(kind: AclSubject, id: string, companion: string): PcsCommand {
-  return [
-    cibadminWord,
-    "--modify",
-    "--allow-create",
-    "--xml-text",
-    `<configuration><acls><${kind} id="${escapeXml(id)}"><role id="${escapeXml(companion)}"/></${kind}></acls></configuration>`,
-  ];
+  return mergeInto("acls", `<${kind} id="${escapeXml(id)}"><role id="${escapeXml(companion)}"/></${kind}>`);
 }
 
 /**
@@ -646,10 +546,26 @@ export function removeFromTag(tag: string, resource: string, isLast: boolean): P
  * would drop all references to it.
  */
 export function changeAgentType(id: string, standard: string, type: string): PcsCommand {
-  return [
-    cibadminWord,
-    "--modify",
-    "--xml-text",
-    `<primitive id="${escapeXml(id)}" class="${escapeXml(standard)}" type="${escapeXml(type)}"/>`,
-  ];
+  return modify(`<primitive id="${escapeXml(id)}" class="${escapeXml(standard)}" type="${escapeXml(type)}"/>`);
+}
+
+const modify = (xml: string, ...flags: string[]): PcsCommand => [cibadminWord, "--modify", ...flags, "--xml-text", xml];
+
+/** Merges XML into a section of the configuration, and creates the elements that are missing. */
+function mergeInto(section: string, xml: string): PcsCommand {
+  return modify(`<configuration><${section}>${xml}</${section}></configuration>`, "--allow-create");
+}
+
+function createIn(section: string, xml: string): PcsCommand {
+  return [cibadminWord, "--create", "--scope", section, "--xml-text", xml];
+}
+
+function formatAttributes(attributes: Readonly<Record<string, string | undefined>>): string {
+  return Object.entries(attributes)
+    .flatMap(([name, value]) => (value === undefined ? [] : [` ${name}="${escapeXml(value)}"`]))
+    .join("");
+}
+
+function formatPairs(pairs: readonly { id: string; name: string; value: string }[]): string {
+  return pairs.map(({ id, name, value }) => `<nvpair${formatAttributes({ id, name, value })}/>`).join("");
 }
