@@ -57,3 +57,8 @@ export class PacemakerError extends Error {
 }
 
 export const errorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+/** Returns the `conflict` error of a change that is refused before anything is written. It adds that fact to the reason. */
+export function refusedChange(reason: string): PacemakerError {
+  return new PacemakerError("conflict", `${reason}${reason.endsWith("\n") ? "" : " "}Nothing was changed.`);
+}

@@ -4,7 +4,7 @@ import type { Properties } from "../manifest/inputs";
 import { findPreflightError } from "../preflight/preflight";
 import { connectionAddresses, surveyAddresses } from "../preflight/reservedAddresses";
 import type { Connection } from "../common/connection";
-import { PacemakerError } from "../common/errors";
+import { PacemakerError, refusedChange } from "../common/errors";
 import { floatingAddressesOf, placeKey, type FloatingAddress } from "../model/addresses";
 import { findReserved, type ReservedAddress } from "../model/reservedAddresses";
 import type { ClusterSession } from "../session/clusterSession";
@@ -71,10 +71,9 @@ function refusalOf(
   const found = findReserved(reserved, address);
   return (
     found &&
-    new PacemakerError(
-      "conflict",
+    refusedChange(
       `${id}: ${address.ip} cannot be a floating address, because it is ${found.role}. The cluster would take it away ` +
-        `from the machine that needs it. Choose an address that no machine uses. Nothing was changed.`,
+        `from the machine that needs it. Choose an address that no machine uses.`,
     )
   );
 }

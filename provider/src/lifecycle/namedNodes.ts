@@ -5,7 +5,7 @@
 import type { Properties } from "../manifest/inputs";
 import { findPreflightError } from "../preflight/preflight";
 import { observeShared } from "../cluster/cibReader";
-import { PacemakerError } from "../common/errors";
+import { PacemakerError, refusedChange } from "../common/errors";
 import { includesNode, isBundleNode, nodeNames, nodesDefinedBy } from "../model/nodeNames";
 import { changedInputs, touchesCluster } from "./changedInputs";
 import { holdsUnknown } from "./schema";
@@ -59,11 +59,9 @@ export async function checkNodeNames(
       const unknown = [...new Set(names)].filter((name) => !includesNode(nodes, name) && !isBundleNode(cib, name));
       const added = unknown.filter((name) => !includesNode(existing, name));
       if (added.length > 0)
-        throw new PacemakerError(
-          "conflict",
+        throw refusedChange(
           `${id}: the cluster has no node ${added.join(", ")}: it has ${nodes.join(", ")}. Correct ` +
-            `${nodeInputs.labels?.[input] ?? `"${input}"`}. ` +
-            `Nothing was changed.`,
+            `${nodeInputs.labels?.[input] ?? `"${input}"`}.`,
         );
       if (unknown.length > 0 && !session.pulumi.previewWasShown())
         session.reporter.warn(

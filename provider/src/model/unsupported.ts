@@ -1,5 +1,5 @@
 /** Rejects CIB structures that the provider cannot manage safely, before anything is changed. */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import type { Group, Primitive } from "./cib";
 
 /**
@@ -14,7 +14,7 @@ export function assertNotInCloneOrBundle(
   allowedCloneIds: readonly string[] = [],
 ): void {
   if (resource?.parent && !allowedCloneIds.includes(resource.parent.id))
-    throw new PacemakerError("conflict", `${cloneOrBundleProblem(resource)} Nothing was changed.`);
+    throw refusedChange(`${cloneOrBundleProblem(resource)}`);
 }
 
 /**
@@ -43,9 +43,8 @@ function formatReasonAndRemedy({ id, parent }: Primitive | Group): string {
 export function assertNoSharedParts(resource: Primitive | Group | undefined): void {
   const [shared] = resource?.source?.sharedParts ?? [];
   if (shared)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${resource!.id} contains ${shared.part}, which is referenced by ${shared.by.join(", ")} (id-ref): deleting it would remove it there too. ` +
-        `Give ${shared.by.join(", ")} values of its own first. Nothing was changed.`,
+        `Give ${shared.by.join(", ")} values of its own first.`,
     );
 }

@@ -5,7 +5,7 @@ import type { ClusterWriter } from "../cluster/transaction/writer";
 import { withLaterGroupMembers, type Cib, type Primitive } from "../model/cib";
 import { releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../marks/staged";
 import { changeAgentType } from "../pcs/commands";
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import { formatChangedUnits, restoreUnits, formatRestoreCommands, type UnitChange } from "../cluster/systemd/restore";
 import { disableUnit, findUnitsRunningOutsideCluster } from "../cluster/systemd/disable";
 import type { UnitOnNodes } from "../cluster/systemd/findUnit";
@@ -49,12 +49,11 @@ export async function checkUnitTakeover(
   const reasons = await explainNoEligibleNode(observation, { id, unit, group });
   if (reasons.length === 0) return undefined;
   if (isInCib) return reasons[0];
-  throw new PacemakerError(
-    "conflict",
+  throw refusedChange(
     `${id}: Pacemaker would not start it in the cluster's current state, so the service would be down: it now runs outside the cluster (` +
       [...strayUnits].map(([name, nodes]) => `${name} on ${nodes.join(", ")}`).join("; ") +
       `) and would be stopped there first.\n${reasons.map((line) => `- ${line}`).join("\n")}\n` +
-      `Fix that, or stop the service there yourself, and run this again. Nothing was changed.`,
+      `Fix that, or stop the service there yourself, and run this again.`,
   );
 }
 

@@ -1,7 +1,7 @@
 /** Stops a primitive and removes it from the CIB. */
 import type { NodeClient } from "../cluster/nodes/nodeSet";
 import type { Plan } from "../cluster/transaction/plan";
-import { PacemakerError } from "../common/errors";
+import { PacemakerError, refusedChange } from "../common/errors";
 import { scaleLimit } from "../common/timeoutFactor";
 import { withLaterGroupMembers, type Cib, type Primitive } from "../model/cib";
 import { stagedMark } from "../model/markNames";
@@ -203,10 +203,9 @@ function assertRemovable(cib: Cib, id: string, ownGroup: string | undefined, own
   assertNoSharedParts(cib.primitives.get(id));
   const group = cib.primitives.get(id)?.group;
   if (group !== undefined && group !== ownGroup)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${id} is a member of the group ${group}, which differs from its declared group ` +
-        `(${ownGroup ?? "none"}). Remove it from ${group} first: "pcs resource group remove ${group} ${id}". Nothing was changed.`,
+        `(${ownGroup ?? "none"}). Remove it from ${group} first: "pcs resource group remove ${group} ${id}".`,
     );
 }
 

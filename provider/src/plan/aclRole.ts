@@ -1,5 +1,5 @@
 /** Plans the creation, update and deletion of an ACL role, and its assignment to users and groups. */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { configurationOf } from "../model/settings";
 import { unusedId } from "../model/cibEdits";
@@ -101,10 +101,9 @@ export function planAclRole(
   if (!existing) assertIdUnused(cib, id);
   const missing = missingAclReferences(cib, declared);
   if (missing.length > 0)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${id}: a permission refers to ${missing.join(", ")}, which the cluster's configuration does not contain. Use the resource's ` +
-        `resourceId output, so that it is created before the role, or fix the id. Nothing was changed.`,
+        `resourceId output, so that it is created before the role, or fix the id.`,
     );
   // The name of an ACL group becomes its id, which must be unique in the CIB. This does not apply to the name of a
   // user.
@@ -112,11 +111,9 @@ export function planAclRole(
     (name) => !findSubject(cib, "acl_group", name) && (cib.ids.has(name) || name === id),
   );
   if (conflictingGroup !== undefined)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${id}: the group ${conflictingGroup} cannot be given the role: the configuration already uses its name as the id of ` +
-        `${conflictingGroup === id ? "this role" : `a <${cib.ids.get(conflictingGroup)}>`}. Give the role to the group's users, or rename the object that has this id. ` +
-        `Nothing was changed.`,
+        `${conflictingGroup === id ? "this role" : `a <${cib.ids.get(conflictingGroup)}>`}. Give the role to the group's users, or rename the object that has this id.`,
     );
   if (existing && !previous && !adopts) assertNoDifferences(id, roleDifferences(existing, declared));
   const permissionsToAdd = declared.permissions.filter(

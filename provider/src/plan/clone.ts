@@ -1,5 +1,4 @@
 /** Plans the creation, update and deletion of a clone. */
-import { PacemakerError } from "../common/errors";
 import { clonedPrimitives, elementNameOf, type Cib } from "../model/cib";
 import { releaseHeldStoppedCommands } from "../marks/staged";
 import { stagedMark } from "../model/markNames";
@@ -14,6 +13,7 @@ import type { Constraint } from "../model/constraints";
 import { child, descendants, renderXml } from "../model/xml";
 import { cloneResource, replaceConstraint, setMeta, type PcsCommand } from "../pcs/commands";
 import { diffAttributes } from "./primitive";
+import { assertNoProblems } from "./refusals";
 
 /** A clone as a program declares it. */
 export interface DeclaredClone {
@@ -193,9 +193,5 @@ export function assertNoCloneConflict(
           .map((name) => `its ${name} is ${existing.meta[name]}, but the program declares none`)
       : []),
   ];
-  if (problems.length > 0)
-    throw new PacemakerError(
-      "conflict",
-      `${id} cannot be configured as the declared clone:\n${problems.map((line) => `- ${line}`).join("\n")}\nNothing was changed.`,
-    );
+  assertNoProblems(`${id} cannot be configured as the declared clone`, problems);
 }

@@ -1,5 +1,5 @@
 /** Plans changes to cluster properties. */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { parseDuration } from "../model/duration";
 import {
@@ -59,18 +59,16 @@ function assertNoAliasConflict(
       other.name !== name && !sameValue(name, other.value, value);
     const winner = findProperty(effectiveAfter, name);
     if (differs(winner))
-      throw new PacemakerError(
-        "conflict",
+      throw refusedChange(
         `${what}: ${name}=${value} would have no effect, because ${winner.name}=${winner.value} overrides it. Both are names of ` +
-          `one property. Declare only ${winner.name}, or run "pcs property unset ${winner.name}". Nothing was changed.`,
+          `one property. Declare only ${winner.name}, or run "pcs property unset ${winner.name}".`,
       );
     const current = findProperty(effectiveBefore, name);
     const isOwned = propertyNames(name).some((alias) => alias in (owned?.values ?? {}));
     if (differs(current) && !isOwned && !adopts)
-      throw new PacemakerError(
-        "conflict",
+      throw refusedChange(
         `${what}: ${name}=${value} would override ${current.name}=${current.value}, which the cluster has. Both are names of one ` +
-          `property. Change the program to that value, or set adopt to "update" to change the cluster. Nothing was changed.`,
+          `property. Change the program to that value, or set adopt to "update" to change the cluster.`,
       );
   }
 }
@@ -85,11 +83,9 @@ function assertNotSetUnderRule(cib: Cib, sets: readonly SettingSet[], { what, va
   for (const { id, isRuled, values: setValues } of sets) {
     const name = names.find((candidate) => candidate in setValues);
     if (isRuled && name !== undefined)
-      throw new PacemakerError(
-        "conflict",
+      throw refusedChange(
         `${what}: ${name} is also set under a rule, in the set ${id}, and one value would override the other. Remove it from that set ` +
-          `("cibadmin --delete --xpath \\"//nvpair[@id='${sets.find((set) => set.id === id)!.ids[name]}']\\""), or do not declare it. ` +
-          `Nothing was changed.`,
+          `("cibadmin --delete --xpath \\"//nvpair[@id='${sets.find((set) => set.id === id)!.ids[name]}']\\""), or do not declare it.`,
       );
   }
 }
@@ -120,11 +116,10 @@ function writePropertyCommands(
   }
   const bootstrapSet = sets.find(({ id }) => id === bootstrapPropertySetId);
   if (!bootstrapSet || bootstrapSet.isRuled)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${label}: the cluster's properties are in several sets (${sets.map(({ id }) => id).join(", ")}), and there is no ` +
         `${bootstrapPropertySetId} without a rule, which would take precedence over them. Create it ("pcs property set" does so on a cluster ` +
-        `that has no other sets), and run this again. Nothing was changed.`,
+        `that has no other sets), and run this again.`,
     );
   return writeAsXml(cib, bootstrapSet, Object.entries(changes));
 }

@@ -2,7 +2,7 @@
  * Plans changes to location, colocation, order and ticket constraints. They are written as XML, because pcs versions
  * spell scores, roles and rules differently, and no version can update a constraint in place.
  */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import type { Cib, Constraint } from "../model/cib";
 import { asTemporaryConstraint } from "../model/constraints";
 import { indexById } from "../model/lookup";
@@ -229,17 +229,13 @@ function assertNoConstraintConflict(
             constraintDifferences(withDeclaredIds(cib, constraint, declared), declared).length === 0,
         );
   if (duplicate)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${id}: the cluster already has an equivalent constraint, ${duplicate.id}. Set resourceId to "${duplicate.id}" to adopt ` +
-        `it, or delete it ("pcs constraint delete ${duplicate.id}"). Nothing was changed.`,
+        `it, or delete it ("pcs constraint delete ${duplicate.id}").`,
     );
   const missing = missingConstraintResources(cib, declared);
   if (missing.length > 0)
-    throw new PacemakerError(
-      "conflict",
-      `${id} refers to ${missing.join(", ")}, which the cluster's configuration does not contain. Nothing was changed.`,
-    );
+    throw refusedChange(`${id} refers to ${missing.join(", ")}, which the cluster's configuration does not contain.`);
 }
 
 /**

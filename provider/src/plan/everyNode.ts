@@ -2,13 +2,13 @@
  * Plans a group in cold standby of which some members run on every node. Each of them is a clone outside the group
  * element. The group runs only where all of these clones run, and starts after them.
  */
-import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { desiredCloneBindings, groupedMembers, isInHotStandbyClone, type StandbyConstraint } from "../model/hotStandby";
 import { cloneOrBundleProblem } from "../model/unsupported";
 import { removeFromGroup, type PcsCommand } from "../pcs/commands";
 import { planGroup, planMemberStarts, type DeclaredGroup } from "./group";
 import { findCloneProblems, planBindings, planRequiredClone, releaseJoined } from "./requiredServices";
+import { assertNoProblems } from "./refusals";
 
 /** Returns the constraints between a group in cold standby and its members that run on every node. */
 export function everyNodeBindings({
@@ -58,9 +58,5 @@ function assertCanRunOnEveryNode(cib: Cib, { id, everyNode = [] }: DeclaredGroup
           `("pcs resource group remove ${group} ${member}")`,
     ].filter((problem) => problem !== undefined);
   });
-  if (problems.length > 0)
-    throw new PacemakerError(
-      "conflict",
-      `${id} cannot run ${everyNode.join(", ")} on every node:\n${problems.map((line) => `- ${line}`).join("\n")}\nNothing was changed.`,
-    );
+  assertNoProblems(`${id} cannot run ${everyNode.join(", ")} on every node`, problems);
 }

@@ -1,5 +1,5 @@
 /** Matches declared monitors to the recurring monitor operations in the CIB. A resource has one monitor per role. */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import type { ConfiguredOperation, Primitive } from "../model/cib";
 import { parseDuration } from "../model/duration";
 import { normalizeRole, type Values } from "../model/values";
@@ -78,11 +78,10 @@ export function assertMonitorUnambiguous(primitive: Primitive, declared: Values,
   const entries = perRole.map(({ role, monitor }) =>
     formatObjectLiteral({ role, ...declared, interval: formatAsSeconds(monitor.interval) }),
   );
-  throw new PacemakerError(
-    "conflict",
+  throw refusedChange(
     `${primitive.id} has a monitor per role in the cluster, and operations.monitor names no role. Declare a list with one ` +
       `monitor per role:\n    monitor: [${entries.join(", ")}]\n` +
-      `In languages other than TypeScript, pass the list as the monitors input. Nothing was changed.`,
+      `In languages other than TypeScript, pass the list as the monitors input.`,
   );
 }
 
@@ -128,9 +127,8 @@ export function withDefaultIntervals(monitors: readonly Values[], used: readonly
  */
 export function assertIntervalUnused({ id }: Primitive, interval: string, otherIntervals: readonly string[]): void {
   if (otherIntervals.some((other) => parseDuration(other) === parseDuration(interval)))
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${id} would have two monitors with the interval ${interval}, and Pacemaker runs only one of them. Declare another ` +
-        `interval, or declare both monitors in a list. Nothing was changed.`,
+        `interval, or declare both monitors in a list.`,
     );
 }

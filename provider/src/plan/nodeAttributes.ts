@@ -1,5 +1,5 @@
 /** Plans changes to a node's attributes, its utilization, and its standby and maintenance modes. */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { nodeNames } from "../model/nodeNames";
 import { nodeSettings, unconditionalValues, type NodeSettings, type SettingSet } from "../model/settings";
@@ -98,9 +98,8 @@ export function planNodeSettings(
   const { what, node, adopts } = declared;
   const settings = findNodeSettings(cib, node);
   if (!settings)
-    throw new PacemakerError(
-      "conflict",
-      `${what}: the cluster has no node ${node}: it has ${nodeNames(cib).join(", ")}. Correct "node". Nothing was changed.`,
+    throw refusedChange(
+      `${what}: the cluster has no node ${node}: it has ${nodeNames(cib).join(", ")}. Correct "node".`,
     );
   const desired = { ...declared.attributes, ...nodeModesToAttributes(declared.modes) };
   assertNotSetUnderRule(what, node, settings.attributes, desired);
@@ -174,9 +173,8 @@ function changeInEffectiveSet(setsWithName: readonly SettingSet[], name: string,
 function assertNotSetUnderRule(label: string, node: string, sets: readonly SettingSet[], values: Values): void {
   const name = Object.keys(values).find((candidate) => sets.some((set) => set.isRuled && candidate in set.values));
   if (name !== undefined)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${label}: ${name} of ${node} is set under a rule by someone else, and one value would override the other. Do not declare it, or remove ` +
-        `that attribute set from the node. Nothing was changed.`,
+        `that attribute set from the node.`,
     );
 }

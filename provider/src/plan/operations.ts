@@ -1,5 +1,5 @@
 /** Plans changes to the operations (monitor, start, stop, ...) of a primitive, and reads them back for a refresh. */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import type { Cib, ConfiguredOperation, Primitive } from "../model/cib";
 import { sameDuration } from "../model/duration";
 import { sameValue, readDeclared, type Values } from "../model/values";
@@ -387,10 +387,9 @@ function idForXmlOperation(
     (part) => part.name === "operations" && "id-ref" in part.attributes,
   );
   if (sharesOperations || (operation?.isForeign && primitive.template === undefined))
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${primitive.id}: its operations belong to another resource (id-ref), so changing its ${name} would change that resource too. ` +
-        `Give it operations of its own, or change the program to the operations that the cluster has. Nothing was changed.`,
+        `Give it operations of its own, or change the program to the operations that the cluster has.`,
     );
   if (operation && !operation.isForeign) return undefined;
   if (name === "monitor" && isProbe(values)) return unusedId(cib, `${primitive.id}-probe`);

@@ -1,5 +1,5 @@
 /** Plans the creation and update of a primitive, and reads its attributes back for a refresh. */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import type { Cib, Primitive } from "../model/cib";
 import { movingMark, stagedMark } from "../model/markNames";
 import { assertNotInCloneOrBundle } from "../model/unsupported";
@@ -71,10 +71,9 @@ export function planPrimitive(cib: Cib, declared: DeclaredPrimitive, previous?: 
   if (!existing) {
     assertIdUnused(cib, id);
     if (declared.group !== undefined && previous?.group === declared.group)
-      throw new PacemakerError(
-        "conflict",
+      throw refusedChange(
         `${id} was deleted by someone else. Run "pulumi up --refresh" to recreate it; its group then starts it in ` +
-          `the correct order. Nothing was changed.`,
+          `the correct order.`,
       );
     assertGroupUsable(cib, declared);
     return planCreation(declared);
@@ -89,12 +88,10 @@ export function planPrimitive(cib: Cib, declared: DeclaredPrimitive, previous?: 
     ...(previous ? [] : primitiveDifferences(existing, declared)),
   ];
   if (conflicts.length > 0)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${id} exists in the cluster and differs from what is declared:\n` +
         conflicts.map((line) => `- ${line}`).join("\n") +
-        `\nDeclare what the cluster has, ${!previous && (isSameAgent || isUnitChange(existing, declared)) ? `choose another resourceId, or set adopt to "update" to adopt and change it` : `or choose another resourceId`}. ` +
-        `Nothing was changed.`,
+        `\nDeclare what the cluster has, ${!previous && (isSameAgent || isUnitChange(existing, declared)) ? `choose another resourceId, or set adopt to "update" to adopt and change it` : `or choose another resourceId`}.`,
     );
   return [...planUpdate(cib, existing, declared, previous), ...planMembershipMarks(cib, existing, declared, previous)];
 }
@@ -109,10 +106,9 @@ function assertGroupUsable(cib: Cib, { id, group }: DeclaredPrimitive): void {
   assertNotInCloneOrBundle(existingGroup);
   const elementWithId = cib.ids.get(group);
   if (!existingGroup && elementWithId !== undefined)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${id}: the cluster's configuration already uses the id of its group, ${group}, for a <${elementWithId}>: choose another id ` +
-        `for the group. Nothing was changed.`,
+        `for the group.`,
     );
 }
 

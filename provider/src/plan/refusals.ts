@@ -1,5 +1,5 @@
 /** Conflict checks that the plans of several resource types share. */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import type { Cib } from "../model/cib";
 
 /**
@@ -11,10 +11,8 @@ import type { Cib } from "../model/cib";
 export function assertIdUnused(cib: Cib, id: string): void {
   const elementName = cib.ids.get(id);
   if (elementName === undefined) return;
-  throw new PacemakerError(
-    "conflict",
-    `${id}: the cluster's configuration already uses this id for a <${elementName}>. Choose another resourceId. ` +
-      `Nothing was changed.`,
+  throw refusedChange(
+    `${id}: the cluster's configuration already uses this id for a <${elementName}>. Choose another resourceId.`,
   );
 }
 
@@ -26,11 +24,14 @@ export function assertIdUnused(cib: Cib, id: string): void {
  */
 export function assertNoDifferences(id: string, differences: readonly string[]): void {
   if (differences.length === 0) return;
-  throw new PacemakerError(
-    "conflict",
+  throw refusedChange(
     `${id} exists in the cluster and differs from what is declared:\n` +
       differences.map((line) => `- ${line}`).join("\n") +
-      `\nDeclare what the cluster has, choose another resourceId, or set adopt to "update" to adopt and change it. ` +
-      `Nothing was changed.`,
+      `\nDeclare what the cluster has, choose another resourceId, or set adopt to "update" to adopt and change it.`,
   );
+}
+
+/** @throws PacemakerError (conflict) that lists the problems below the heading, if there are any */
+export function assertNoProblems(heading: string, problems: readonly string[]): void {
+  if (problems.length > 0) throw refusedChange(`${heading}:\n${problems.map((line) => `- ${line}\n`).join("")}`);
 }

@@ -1,5 +1,5 @@
 /** Plans the creation, update and deletion of a level of the fencing topology. */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { nodeNames } from "../model/nodeNames";
 import { configurationOf } from "../model/settings";
@@ -84,11 +84,10 @@ export function planFencingLevel(
   const deletions = isPreviousHandedOver ? [] : planPreviousLevelDeletion(cib, declared, previous);
   if (existing?.devices.join() === devices.join()) return deletions;
   if (existing && !isManaged && !adopts)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${id}: level ${level} of ${formatTarget(target)} exists in the cluster and differs from what is declared:\n` +
         `- its devices are ${existing.devices.join(", ")}, but the program declares ${devices.join(", ")}\n` +
-        `Declare what the cluster has, or set adopt to "update" to adopt and change it. Nothing was changed.`,
+        `Declare what the cluster has, or set adopt to "update" to adopt and change it.`,
     );
   const isUpdate = previous && readFencingLevels(cib).some((other) => other.id === id);
   if (!existing && !isUpdate) assertIdUnused(cib, id);
@@ -127,17 +126,13 @@ function assertNodeAndDevicesExist(
     !willBeCreated(target.node) &&
     !findMatchingFencingLevel(cib, declared)
   )
-    throw new PacemakerError(
-      "conflict",
-      `${id}: the cluster has no node ${target.node}: it has ${nodes.join(", ")}. Correct "node". Nothing was changed.`,
-    );
+    throw refusedChange(`${id}: the cluster has no node ${target.node}: it has ${nodes.join(", ")}. Correct "node".`);
   const missing = devices.filter(
     (device) => !cib.primitives.get(device)?.agent.startsWith("stonith:") && !willBeCreated(device),
   );
   if (missing.length > 0)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${id}: there is no fencing device ${missing.join(", ")}. Give the resourceId outputs of StonithDevices, or ids that ` +
-        `"pcs stonith" shows. Nothing was changed.`,
+        `"pcs stonith" shows.`,
     );
 }

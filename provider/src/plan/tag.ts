@@ -1,5 +1,5 @@
 /** Plans the creation, update and deletion of a tag. */
-import { PacemakerError } from "../common/errors";
+import { PacemakerError, refusedChange } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { indexBy, type Lookup } from "../model/lookup";
 import { configurationOf } from "../model/settings";
@@ -107,16 +107,14 @@ function assertNoTagConflict(cib: Cib, declared: DeclaredTag): void {
   if (readTagResources(cib, id) === undefined) assertIdUnused(cib, id);
   const missing = missingTagResources(cib, declared);
   if (missing.length > 0)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${id}: ${missing.join(", ")} is not in the cluster's configuration. Pass the resource objects (resources: [spool]), ` +
-        `so that they are created before the tag, or fix the id. Nothing was changed.`,
+        `so that they are created before the tag, or fix the id.`,
     );
   const untaggable = resources.filter((resource) => !taggableElements.includes(cib.ids.get(resource) ?? ""));
   if (untaggable.length > 0)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${id}: ${untaggable.map((resource) => `${resource} is a <${cib.ids.get(resource)}>`).join(", ")}: only resources, groups, clones and ` +
-        `bundles can have a tag. Nothing was changed.`,
+        `bundles can have a tag.`,
     );
 }

@@ -2,7 +2,7 @@
  * Plans changes to name/value pairs that the program shares with other owners, such as cluster properties and node
  * attributes. Declared values are set, and the original value is restored when a name is no longer declared.
  */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import { sameValue, type Values } from "../model/values";
 
 /** The name/value pairs that a Pulumi resource manages, as recorded in its state. */
@@ -67,8 +67,7 @@ export function planOwnedValues(
   const different = entries.filter(([name, value]) => !isSame(name, value));
   const conflicting = different.filter(([name]) => name in configured && !isOwned(name) && !declared.adopts);
   if (conflicting.length > 0)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${declared.what}: the cluster's values differ from what is declared:\n` +
         conflicting
           .map(([name, value]) =>
@@ -78,7 +77,7 @@ export function planOwnedValues(
           )
           .join("") +
         `Change the program to the values that the cluster has, or set adopt to "update" to change the cluster; deleting the resource then restores ` +
-        `the old values. Nothing was changed.`,
+        `the old values.`,
     );
   const noLongerDeclared = [...new Set([...Object.keys(owned.values), ...Object.keys(owned.before)])].filter(
     (name) => !(name in declared.values) && !declaredElsewhere.has(name),

@@ -1,5 +1,5 @@
 /** Computes the files that a node must have, from the declared Postfix configuration and the node's current files. */
-import { PacemakerError } from "../common/errors";
+import { PacemakerError, refusedChange } from "../common/errors";
 import type { ObservedFiles, DesiredFile } from "../model/files";
 import { findIneffectiveParameters, type EffectiveSettings } from "./effective";
 import { editMainCf } from "./mainCf";
@@ -128,10 +128,8 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
   const main = node.seen[mainPath];
   const master = node.seen[masterPath];
   if (main?.text === undefined || master?.text === undefined)
-    throw new PacemakerError(
-      "conflict",
-      `${resource}: there is no ${main?.text === undefined ? mainPath : masterPath} on ${node.name}. Install Postfix there. ` +
-        `Nothing was changed.`,
+    throw refusedChange(
+      `${resource}: there is no ${main?.text === undefined ? mainPath : masterPath} on ${node.name}. Install Postfix there.`,
     );
   const values = mainParametersForNode(resource, declared, node.name);
   const ineffective = findIneffectiveParameters(node.effective, values);
@@ -156,10 +154,9 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
   for (const name of Object.keys(values))
     for (const type of findTableTypes(expanded.get(name) ?? ""))
       if (!types.includes(type) && isKnownTableType(type))
-        throw new PacemakerError(
-          "conflict",
+        throw refusedChange(
           `${resource}: ${name} refers to a map of the type "${type}", but Postfix on ${node.name} supports only ` +
-            `${types.join(", ")}. ${remedyForMissingType(type)} Nothing was changed.`,
+            `${types.join(", ")}. ${remedyForMissingType(type)}`,
         );
   const defaultType = expanded.get("default_database_type") ?? node.defaultType;
   const context = {
@@ -178,10 +175,9 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
   );
   for (const { file, build } of tables)
     if (build && isBuiltSniTable(context.uses, file.path))
-      throw new PacemakerError(
-        "conflict",
+      throw refusedChange(
         `${resource}: ${file.path} is used in tls_server_sni_maps, where certificate paths do not work in a table that is ` +
-          `built with plain postmap. Set its type to "texthash", and write "texthash:${file.path}" in main. Nothing was changed.`,
+          `built with plain postmap. Set its type to "texthash", and write "texthash:${file.path}" in main.`,
       );
   return {
     files: [...editedFiles, ...tables.map(({ file }) => file)],

@@ -1,7 +1,7 @@
 /**
  * Reads the settings that are in effect in a Postfix configuration directory, according to postconf, and checks them.
  */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import {
   hotStandbyParameters,
   hotStandbyError,
@@ -104,10 +104,9 @@ export function assertEffectiveSettings(
   if (!effective) return;
   const names = findIneffectiveParameters(effective, main);
   if (names.length > 0)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${resource}: ${names.join(", ")} would not be in effect as declared on ${node}, according to "postconf -n". Postfix sets ` +
-        `some parameters itself, such as process_name: remove these from main. Nothing was changed.`,
+        `some parameters itself, such as process_name: remove these from main.`,
     );
   const reasons = hotAddresses.flatMap((ip) => findHotStandbyProblems(effective, ip));
   if (reasons.length > 0) throw hotStandbyError(resource, new Map(reasons.map((reason) => [reason, [node]])));

@@ -1,6 +1,6 @@
 /** Checks whether Postfix's settings allow hot standby, and whether Postfix would listen at a floating IP address. */
 import { isIP, isIPv6 } from "node:net";
-import { PacemakerError } from "../common/errors";
+import { PacemakerError, refusedChange } from "../common/errors";
 import { sameAddress } from "../model/network";
 import { joinServiceFields, parseServiceOverrides } from "./masterCf";
 import { expandReferences } from "./references";
@@ -116,11 +116,10 @@ export function hotStandbyError(
   nodesByReason: ReadonlyMap<string, readonly string[]>,
 ): PacemakerError {
   const lines = [...nodesByReason].map(([reason, nodes]) => `- on ${[...nodes].sort().join(", ")}: ${reason}`);
-  return new PacemakerError(
-    "conflict",
+  return refusedChange(
     `${resource}: Postfix cannot run as a hot standby:\n` +
       lines.join("\n") +
-      `\nAlternatively, set standby to "cold". Nothing was changed.`,
+      `\nAlternatively, set standby to "cold".`,
   );
 }
 

@@ -1,5 +1,5 @@
 /** The types of Postfix lookup tables (maps), and the commands that build, check and compare tables on a node. */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import type { FileBuild, DesiredFile } from "../model/files";
 import { runPython } from "../common/python";
 import { readNodeScript } from "../common/nodeScripts";
@@ -67,10 +67,9 @@ export function planTableBuild(
   tool: TableTool = "postmap",
 ): FileBuild | undefined {
   if (!node.types.includes(type))
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${resource}: the map ${file.path} has the type "${type}", but Postfix on ${node.name} supports only ` +
-        `${node.types.join(", ")}. Install the package postfix-${type} there, or choose another type. Nothing was changed.`,
+        `${node.types.join(", ")}. Install the package postfix-${type} there, or choose another type.`,
     );
   const extension = extensionByType[type];
   if (extension === undefined) return undefined;

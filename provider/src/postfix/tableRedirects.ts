@@ -2,7 +2,7 @@
  * From version 3.11 on, Postfix can open `hash:` and `btree:` tables as another type: see NON_BERKELEYDB_README. The
  * answer comes from the main.cf that a node will have, because the same change may turn the redirection on.
  */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 
 const levelParameter = "non_bdb_migration_level";
 
@@ -44,9 +44,8 @@ export function openedType(
 ): string {
   const target = redirects.get(type);
   if (target !== null) return target ?? type;
-  throw new PacemakerError(
-    "conflict",
+  throw refusedChange(
     `${resource}: the map ${path} has the type "${type}", which non_bdb_custom_mapping may redirect on ${node.name}. ` +
-      `Set its type to the one that Postfix uses instead, such as "lmdb". Nothing was changed.`,
+      `Set its type to the one that Postfix uses instead, such as "lmdb".`,
   );
 }

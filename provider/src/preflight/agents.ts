@@ -3,7 +3,7 @@ import type { ClusterReader } from "../cluster/cibReader";
 import type { ClusterNode } from "../cluster/nodes/clusterNode";
 import type { NodeClient } from "../cluster/nodes/nodeSet";
 import type { Observation } from "../cluster/observation";
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import { parseAgentValidation, type AgentValidation } from "../model/agent";
 import type { Cib } from "../model/cib";
 import { resourceAndAncestors, parsePlacement, type Placement } from "../model/placement";
@@ -48,14 +48,12 @@ export async function assertAgentAcceptsOptions(
   const failures = [...resultsByNode].filter(([, validation]) => validation?.isValid === false);
   const uncheckedNodes = nodes.filter((node) => !resultsByNode.has(node));
   if (failures.length > 0)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${resource}: the agent ocf:${provider}:${type} would not be able to start it on ` +
         `${failures.map(([node]) => node).join(", ")}:\n` +
         failures.map(([node, validation]) => indent(`${node}: ${describeValidationFailure(validation!)}`)).join("\n") +
         `\n${failures.some(([, validation]) => validation!.isMissing) ? "Install the agent there (it is in the package resource-agents, or on Ubuntu in resource-agents-base or -extra)" : remedy}, ` +
-        `or ban the resource from these nodes ("pcs constraint location ${pcsResourceSelector(placement, group ?? resource)} avoids NODE"). ` +
-        `Nothing was changed.`,
+        `or ban the resource from these nodes ("pcs constraint location ${pcsResourceSelector(placement, group ?? resource)} avoids NODE").`,
     );
   warnOfUncheckedNodes(session, resource, uncheckedNodes);
 }

@@ -2,7 +2,7 @@
 import type { ClusterReader } from "../cluster/cibReader";
 import type { ClusterNode } from "../cluster/nodes/clusterNode";
 import type { Observation } from "../cluster/observation";
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import { expectedOptionValue, parseClusterOptionMetadata, type AgentMetadata } from "../model/metadata";
 import { propertySets, unconditionalValues } from "../model/settings";
 import { sameValue } from "../model/values";
@@ -50,10 +50,9 @@ export async function assertValidClusterProperties(
     return expected === undefined ? [] : [`${name} is ${value}, but must be ${expected}`];
   });
   if (mistakes.length > 0)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${what}: Pacemaker on ${clusterNode.node} does not accept these properties:\n` +
         mistakes.map((line) => `- ${line}\n`).join("") +
-        `Correct "properties" (list the valid ones with "pcs property describe", or "pcs property --all" before pcs 0.11.6). Nothing was changed.`,
+        `Correct "properties" (list the valid ones with "pcs property describe", or "pcs property --all" before pcs 0.11.6).`,
     );
 }

@@ -1,6 +1,6 @@
 /** Delivers the queued mail of a node on which Postfix is stopped, by running Postfix there temporarily. */
 import type { ClusterNode } from "../cluster/nodes/clusterNode";
-import { PacemakerError } from "../common/errors";
+import { PacemakerError, refusedChange } from "../common/errors";
 import { cibadmin } from "../cluster/cibReader";
 import { parseCib, type Cib } from "../model/cib";
 import {
@@ -214,10 +214,9 @@ function obstacleError(
 }
 
 function postfixRunningError(node: string, instance: string, { folder }: QueueStatus): PacemakerError {
-  return new PacemakerError(
-    "conflict",
+  return refusedChange(
     `${node}: Postfix is running on this node and delivers its own queue. Run "${formatPostfixCommand(instance, folder, "postqueue -f")}" on the node to retry all queued mail now. ` +
-      `Only a node where Postfix is stopped can be drained. Nothing was changed.`,
+      `Only a node where Postfix is stopped can be drained.`,
   );
 }
 

@@ -1,6 +1,6 @@
 /** Preflight checks that query the Postfix instance on the nodes. */
 import type { ClusterNode } from "../cluster/nodes/clusterNode";
-import { PacemakerError } from "../common/errors";
+import { PacemakerError, refusedChange } from "../common/errors";
 import { withLaterGroupMembers, type Cib } from "../model/cib";
 import type { ClusterStatus } from "../model/status";
 import {
@@ -61,10 +61,9 @@ export function missingPostfixInstanceError(
   nodes: readonly string[],
 ): PacemakerError {
   const name = `postfix-${shortInstanceName(instance)}`;
-  return new PacemakerError(
-    "conflict",
+  return refusedChange(
     `${resource}: there is no instance "${instance}" of Postfix on ${nodes.join(", ")}. Create it there ("postmulti -e init", ` +
-      `"postmulti -I ${name} -e create", "postmulti -i ${name} -e enable"), or correct "unit". Nothing was changed.`,
+      `"postmulti -I ${name} -e create", "postmulti -i ${name} -e enable"), or correct "unit".`,
   );
 }
 

@@ -3,7 +3,7 @@ import type { ClusterNode } from "../cluster/nodes/clusterNode";
 import { parseToolOutput, type NodeClient } from "../cluster/nodes/nodeSet";
 import { findOnlineNodes } from "../cluster/nodes/online";
 import type { Observation } from "../cluster/observation";
-import { PacemakerError } from "../common/errors";
+import { PacemakerError, refusedChange } from "../common/errors";
 import { ignoreWarning } from "../common/reporter";
 import type { Cib } from "../model/cib";
 import { joiningBans } from "../model/nodeSetup";
@@ -36,7 +36,7 @@ export async function assertNodesCanShareSpool(
     ),
   );
   const obstacle = findSpoolObstacle(new Map(facts), directory, isNew);
-  if (obstacle) throw new PacemakerError("conflict", `${resource}: ${obstacle} Nothing was changed.`);
+  if (obstacle) throw refusedChange(`${resource}: ${obstacle}`);
   if (isNew) await assertNoMailHidden(session, clusterNodes, resource, instance);
   const unchecked = status.nodes.filter(({ name, isRemote }) => !isRemote && !facts.some(([node]) => node === name));
   if (unchecked.length > 0)
@@ -94,11 +94,10 @@ async function assertNoMailHidden(
     ? ` If the stack has no connection in its configuration or its state yet, add "${formatHostOptions(session.connection)}" ` +
       `to each npx command, which then uses your ssh agent and known_hosts.`
     : "";
-  throw new PacemakerError(
-    "conflict",
+  throw refusedChange(
     `${resource}: the spool would hide mail in the nodes' own queues: ` +
       `${hidden.map(([node, queue]) => `${node} has ${describeQueue(queue)}`).join("; ")}. ` +
-      `${formatDeliveryRemedy(instance, hidden)}${hostHint} Nothing was changed.`,
+      `${formatDeliveryRemedy(instance, hidden)}${hostHint}`,
   );
 }
 

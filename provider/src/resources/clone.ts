@@ -17,7 +17,7 @@ import { waitForStart } from "../await/start";
 import { previewChange } from "../preview/changePreview";
 import { observeRecent, observeShared } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import { clonedPrimitives, type Cib } from "../model/cib";
 import { isDisabled, hasStagedMark, releaseHeldStoppedCommands } from "../marks/staged";
 import { idsWaitingFor } from "../marks/waiting";
@@ -279,11 +279,9 @@ function waitForContent(session: ClusterSession, { resource, resourceId }: Input
     session,
     (cib) => (clonedPrimitives(cib, resource).length > 0 ? [] : [resource]),
     (missing) =>
-      new PacemakerError(
-        "conflict",
+      refusedChange(
         `${resourceId}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds(session)} s to create the ` +
-          `clone. Pass the resource itself (resource: web), so that it is created first, or fix the id. Nothing was ` +
-          `changed.`,
+          `clone. Pass the resource itself (resource: web), so that it is created first, or fix the id.`,
       ),
   );
 }

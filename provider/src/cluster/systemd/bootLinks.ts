@@ -1,5 +1,5 @@
 /** Finds the other units that are affected when a service's unit and its wrappers are stopped and disabled. */
-import { PacemakerError } from "../../common/errors";
+import { refusedChange } from "../../common/errors";
 import { fullUnitName, wrappedInstances, type Unit } from "../../model/unit";
 import type { Warn } from "../../common/reporter";
 import type { ClusterNode } from "../nodes/clusterNode";
@@ -118,11 +118,9 @@ export function protectDependentUnits(
   const bootConflict = summarizeAffected(startersByNode, (starter) => starter.name !== unit, "strands");
   if (bootConflict) {
     const { name, others, nodes } = bootConflict;
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${resource}: ${name} must not start ${unit} at boot, but it is the only unit that starts ${others.join(", ")} there (${nodes.join(", ")}). ` +
-        `Run "systemctl enable ${others.join(" ")}" and "systemctl disable ${name}" on those nodes first; these commands do not stop any service. ` +
-        `Nothing was changed.`,
+        `Run "systemctl enable ${others.join(" ")}" and "systemctl disable ${name}" on those nodes first; these commands do not stop any service.`,
     );
   }
   const isStopped = (starter: StarterUnit, { node }: ClusterNode): boolean => starter.isActive && stopsOn(node);
@@ -140,11 +138,10 @@ export function protectDependentUnits(
       ...(ids.length > 0 ? [`"pcs resource disable ${ids.join(" ")}" until this is done`] : []),
       ...(unmanagedUnits.length > 0 ? [`"systemctl stop ${unmanagedUnits.join(" ")}"`] : []),
     ];
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${resource}: only Pacemaker may start ${unit}, so it has to be stopped on ${stopConflict.nodes.join(", ")} first, but then ` +
         `systemd would also stop ${stopConflict.others.join(", ")} there. Stop the dependent units manually (${remedies.join(", ")}), or ` +
-        `remove their dependency on ${unit}. Nothing was changed.`,
+        `remove their dependency on ${unit}.`,
     );
   }
   const mustKeepRunning = (starter: StarterUnit, clusterNode: ClusterNode): boolean =>

@@ -1,5 +1,5 @@
 /** Resolves a declared systemd unit on the nodes, and checks that Pacemaker can take it over safely. */
-import { PacemakerError } from "../../common/errors";
+import { PacemakerError, refusedChange } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import { managesAnyUnit, listUnitManagers } from "../../model/managers";
 import type { ClusterStatus } from "../../model/status";
@@ -231,11 +231,10 @@ async function assertOldUnitStopsAlone(
   );
   const [conflict] = stoppedByNode.filter(({ others }) => others.length > 0);
   if (conflict)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${resource}: to run ${unit}, Pacemaker first stops ${oldUnit} on ${conflict.node}, and systemd would then also stop ` +
         `${conflict.others.join(", ")} there. Remove ${resource} and declare a resource for each of them, or stop the units that ` +
-        `should no longer run ("systemctl stop ${conflict.others.join(" ")}"). Nothing was changed.`,
+        `should no longer run ("systemctl stop ${conflict.others.join(" ")}").`,
     );
 }
 

@@ -1,5 +1,5 @@
 /** Detects other cluster resources that manage the same service as a systemd resource. */
-import { PacemakerError } from "../../common/errors";
+import { PacemakerError, refusedChange } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import type { Warn } from "../../common/reporter";
 import { findManagersOfUnits } from "../../model/managers";
@@ -25,11 +25,10 @@ export function assertNoSecondManager(
   const other = findManagersOfUnits(cib, names).find((manager) => manager.kind !== "perhaps" && manager.id !== id);
   if (!other) return;
   if (other.kind === "daemon")
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${id}: the cluster's resource ${other.id} (${other.agent}) already runs the same service as ${unit}, without using the systemd unit. ` +
         `To have ${id} run it, remove ${other.id} first ("pcs resource delete ${other.id}": the service is down until ${id} ` +
-        `starts it). Nothing was changed.`,
+        `starts it).`,
     );
   const otherUnit = shortUnitName(other.units[0]!);
   const isSame = otherUnit === unit;

@@ -2,7 +2,7 @@
 import { isDownError } from "../../cluster/machines/reach";
 import { runActionOnAll, type Machine } from "../../cluster/machines/scripts";
 import { readPartitionStatus } from "../../cluster/nodes/nodeSet";
-import { PacemakerError } from "../../common/errors";
+import { refusedChange } from "../../common/errors";
 import { closeAllPorts, warnOfOpenPorts } from "./closePorts";
 import { releaseFormerDevice } from "./deviceClaim";
 import { findLostCluster, surveyCluster, type ClusterRequest, type Survey } from "./survey";
@@ -49,17 +49,15 @@ function assertUnused({ spec, record, conf }: Survey, machines: readonly Machine
   const current = machines.some(runsPacemaker) ? machines.filter(runsPacemaker) : machines;
   const resources = new Set(current.flatMap(({ facts }) => facts.resources));
   if (resources.size > 0)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${spec.clusterName}: the cluster cannot be taken down, because it still has the resources ${[...resources].join(", ")}. ` +
-        `Delete them first, or set retainOnDelete to keep the cluster. Nothing was changed.`,
+        `Delete them first, or set retainOnDelete to keep the cluster.`,
     );
   const unknown = (conf?.nodes ?? []).filter(({ name }) => !record?.nodes.some((node) => node.name === name));
   if (unknown.length > 0)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${spec.clusterName}: the cluster cannot be taken down, because it has the node ${unknown.map(({ name }) => name).join(", ")}, which the state does not know. ` +
-        `Add its host to hosts and run "pulumi up", or remove it with "pcs cluster node remove". Nothing was changed.`,
+        `Add its host to hosts and run "pulumi up", or remove it with "pcs cluster node remove".`,
     );
 }
 

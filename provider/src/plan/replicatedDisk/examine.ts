@@ -1,11 +1,10 @@
 /** Checks that a node can run DRBD, and that its disk is ours to use. */
-import { PacemakerError } from "../../common/errors";
+import { PacemakerError, refusedChange } from "../../common/errors";
 import type { DiskSpec, Replica } from "../../model/drbd/config";
 import { contentOf, type DiskContent, type DiskFacts, type ReplicaFacts } from "../../model/drbd/facts";
 import { clearDiskCommand } from "../../model/drbd/remedies";
 
-export const refusal = ({ name }: DiskSpec, problem: string): PacemakerError =>
-  new PacemakerError("conflict", `${name}: ${problem} Nothing was changed.`);
+export const refusal = ({ name }: DiskSpec, problem: string): PacemakerError => refusedChange(`${name}: ${problem}`);
 
 /** A node of the pair that can run DRBD, and whose disk is ours to use. */
 export interface Examined {

@@ -2,7 +2,7 @@
 import { previewChange } from "../../preview/changePreview";
 import { observeShared } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
-import { PacemakerError } from "../../common/errors";
+import { PacemakerError, refusedChange } from "../../common/errors";
 import type { Cib, Constraint } from "../../model/cib";
 import { releaseWaitersCommands, idsWaitingFor } from "../../marks/waiting";
 import {
@@ -152,10 +152,9 @@ function withPendingResources(cib: Cib, missing: readonly string[]): Cib {
 }
 
 function missingResourceError(session: ClusterSession, id: string, missing: string): PacemakerError {
-  return new PacemakerError(
-    "conflict",
+  return refusedChange(
     `${id}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds(session)} s to create the ` +
       `constraint. Pass the resources themselves (resource: spool), so that they are created ` +
-      `first, or fix the id. Nothing was changed.`,
+      `first, or fix the id.`,
   );
 }

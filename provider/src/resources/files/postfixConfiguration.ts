@@ -9,7 +9,7 @@ import type { Disruption } from "../../model/disruption";
 import { restartResource, resumeInterruptedRestart } from "../../operations/restart";
 import { cannotStopError } from "../../operations/stop";
 import { missingPostfixInstanceError } from "../../remotePostfix/instance";
-import { PacemakerError } from "../../common/errors";
+import { PacemakerError, refusedChange } from "../../common/errors";
 import { ownWords } from "../../model/files";
 import { parseAddresses, sameAddress, showAddressesCommand } from "../../model/network";
 import { describeExpiry } from "../../postfix/certificates";
@@ -241,11 +241,9 @@ function assertInstanceExists(resource: string, instance: string, nodes: readonl
     throw missingPostfixInstanceError(resource, instance, missing.map(({ node }) => node).sort());
   const mismatch = folders.find(({ has: actualFolder }) => actualFolder !== undefined && actualFolder !== folder);
   if (mismatch)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${resource}: the selected Postfix instance on ${mismatch.node} uses ${mismatch.has}, not ${folder}, where ` +
-        `its configuration would be written. Configure the instance to use that folder ("postmulti -l" lists the instances), or correct "unit". ` +
-        `Nothing was changed.`,
+        `its configuration would be written. Configure the instance to use that folder ("postmulti -l" lists the instances), or correct "unit".`,
     );
 }
 

@@ -15,7 +15,7 @@ import {
 import { assertNoFileProblems } from "../../files/script";
 import { asPacemakerError } from "../../cluster/nodes/nodeSet";
 import type { Warn } from "../../common/reporter";
-import { PacemakerError } from "../../common/errors";
+import { PacemakerError, refusedChange } from "../../common/errors";
 import { fullUnitName } from "../../model/unit";
 import { limitRolloutDisruption } from "../files/lifecycle";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -97,10 +97,9 @@ export async function checkCrashReport(
   );
   const withoutMainProcess = formatNodesWhere(plan, (node) => node.mainProcess === "never");
   if (withoutMainProcess !== "")
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${resource}: reportCrashes cannot work for ${fullUnitName(unit)} on ${withoutMainProcess}: the unit has no main process, so systemd ` +
-        `does not notice a crash. Set unit to the service that runs the daemon, or remove reportCrashes. Nothing was changed.`,
+        `does not notice a crash. Set unit to the service that runs the daemon, or remove reportCrashes.`,
     );
   const withUnknownMainProcess = formatNodesWhere(plan, (node) => node.mainProcess === "unknown");
   if (withUnknownMainProcess !== "")

@@ -19,7 +19,7 @@ import { waitForMember } from "../../await/hotStandby";
 import { warmUpConnections } from "../../preview/warmUp";
 import { observeRecent, observeShared } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
-import { PacemakerError } from "../../common/errors";
+import { refusedChange } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import {
   planPrimitive,
@@ -269,9 +269,8 @@ export async function deleteDeclaredPrimitive(
 function assertNotReplacedInClone(cib: Cib, id: string): void {
   const parent = cib.primitives.get(id)?.parent;
   if (parent?.kind === "clone")
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${id} is in the clone ${parent.id}, and cannot be replaced while it is cloned. Remove the clone from the program first, then add it ` +
-        `back with the new agent in a second run. Nothing was changed.`,
+        `back with the new agent in a second run.`,
     );
 }

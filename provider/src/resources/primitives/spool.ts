@@ -1,6 +1,6 @@
 /** The checks for a Primitive with `spoolOf`, which mounts the queue of a Postfix. */
 import type { Observation } from "../../cluster/observation";
-import { PacemakerError } from "../../common/errors";
+import { PacemakerError, refusedChange } from "../../common/errors";
 import { asStrings } from "../../lifecycle/schema";
 import type { KnownProgram } from "../../manifest/knownProgram";
 import { isDrbdDevice } from "../../model/drbd/names";
@@ -77,19 +77,17 @@ export async function checkSpool(
   const { resourceId } = inputs;
   const fencing = findProperty(parsePlacement(cib.text).properties, "stonith-enabled");
   if (isFalse((isPlanned ? declaredFencing(session.program) : undefined) ?? fencing.value))
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${resourceId}: a spool needs fencing, but the cluster has ${fencing.name}=false: ${fencingReason}. Declare a StonithDevice or the "watchdog" of the Cluster, and ` +
-        `ClusterProperties with "stonith-enabled": true, and name those properties in "dependsOn" of the stack. Nothing was changed.`,
+        `ClusterProperties with "stonith-enabled": true, and name those properties in "dependsOn" of the stack.`,
     );
   const cloned = [...cib.primitives.values()].find(
     (one) => one.parent && shortInstanceName(instanceRunBy(one) ?? "") === shortInstanceName(wanted.instance),
   );
   if (cloned)
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${resourceId}: ${cloned.id} runs Postfix on every node, but only one node can have the spool. Set standby to "cold" in a run ` +
-        `of its own, and add the spool afterwards. Nothing was changed.`,
+        `of its own, and add the spool afterwards.`,
     );
   const former = (previous && declaredSpool(previous)) ?? wanted;
   const current = findSpool(cib, former.directory);
@@ -98,10 +96,9 @@ export async function checkSpool(
   const devices = [current?.options.device, inputs.options?.device];
   // DRBD is set up and taken down by other resources, which would do that while the mount restarts.
   if (current && devices[0] !== devices[1] && devices.some(isDrbdDevice))
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${resourceId}: the spool cannot change from ${String(devices[0])} to ${String(devices[1])} in one run. Remove the spool in a run ` +
-        `of its own, and add the new one afterwards. Nothing was changed.`,
+        `of its own, and add the new one afterwards.`,
     );
   if (!keepsStorage)
     assertSpoolIsEmpty(session, cib, resourceId, await readQueues(session, former.instance), inputs.strandedMail);

@@ -1,7 +1,7 @@
 /** The resource type behind `AclRole`. */
 import { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
-import { PacemakerError } from "../../common/errors";
+import { refusedChange } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import type { AclPermission } from "../../pcs/commands";
 import {
@@ -131,11 +131,10 @@ const lifecycle = settingsLifecycle<Inputs, object>({
       session,
       (cib) => missingAclReferences(cib, toDeclared(inputs)),
       (missing) =>
-        new PacemakerError(
-          "conflict",
+        refusedChange(
           `${inputs.resourceId}: a permission refers to ${missing}, which is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds(session)} s ` +
             `to create the role. Pass the resource's own resourceId, so that it is created before the role, or ` +
-            `fix the id. Nothing was changed.`,
+            `fix the id.`,
         ),
     ),
 });

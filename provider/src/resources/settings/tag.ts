@@ -1,7 +1,7 @@
 /** The resource type behind `Tag`. */
 import { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
-import { PacemakerError } from "../../common/errors";
+import { refusedChange } from "../../common/errors";
 import { missingTagResources, planTag, planTagDeletion, readTagResources, type DeclaredTag } from "../../plan/tag";
 import type { TagArgs } from "../../sdk/tag";
 import { define, inputsOf } from "../../lifecycle/define";
@@ -61,11 +61,9 @@ const lifecycle = settingsLifecycle<Inputs, object>({
       session,
       (cib) => missingTagResources(cib, toDeclared(inputs)),
       (missing) =>
-        new PacemakerError(
-          "conflict",
+        refusedChange(
           `${inputs.resourceId}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds(session)} s to create the ` +
-            `tag. Pass the resources themselves (resources: [spool]), so that they are created first, or fix the id. ` +
-            `Nothing was changed.`,
+            `tag. Pass the resources themselves (resources: [spool]), so that they are created first, or fix the id.`,
         ),
     ),
 });
