@@ -108,6 +108,15 @@ export function text(expected: string, isValid: (value: string) => boolean) {
     .refine(isValid, { error: (issue) => wrong(issue.input, expected) });
 }
 
+/** Returns the schema of a choice among words. By default, its error lists them. */
+export function oneOf<const Word extends string>(
+  words: readonly Word[],
+  expected?: string,
+): z.ZodEnum<{ [Key in Word]: Key }> {
+  const list = `"${words.slice(0, -1).join('", "')}" or "${words.at(-1)}"`;
+  return z.enum(words, { error: (issue) => wrong(issue.input, expected ?? list) });
+}
+
 /** Like `text`, for a number. */
 export function numeric(expected: string, isValid: (value: number) => boolean): z.ZodNumber {
   const error = ({ input }: { input?: unknown }): string => wrong(input, expected);

@@ -356,3 +356,12 @@ export function incompleteIfHeldStopped(primitive: Primitive, group: string | un
 export function incompleteIfInterrupted(primitive: Primitive): { incomplete?: true } {
   return hasUnfinishedMark(primitive) ? { incomplete: true } : {};
 }
+
+/** Reads the declared meta attributes, and whether the marks among the others show an unfinished change. */
+export function readMetaState(
+  primitive: Primitive,
+  { meta, group }: { meta?: Record<string, string | number | boolean>; group?: string },
+): { meta: typeof meta; incomplete?: true } {
+  const marks = { ...incompleteIfInterrupted(primitive), ...incompleteIfHeldStopped(primitive, group) };
+  return { meta: readAttributes(primitive.meta, meta), ...marks };
+}

@@ -6,7 +6,7 @@ import type { LocationConstraintArgs } from "../../sdk/locationConstraint";
 import { constraintLifecycle } from "./lifecycle";
 import { checkExclusiveForms, constraintSchema, role, score } from "./schema";
 import { define, inputsOf } from "../../lifecycle/define";
-import { id, text, wrong } from "../../lifecycle/schema";
+import { id, text, wrong, oneOf } from "../../lifecycle/schema";
 import { locationNodes } from "../nodeInputs";
 import { validateLocationRule } from "./ruleValues";
 
@@ -21,8 +21,6 @@ const rule = z
     }
   });
 
-const expectedDiscovery = `"always", "never" or "exclusive"`;
-
 const schema = inputsOf<LocationConstraintArgs<pulumi.Input<string>>>()({
   resource: id,
   node: text(`a node's name, such as "node-01"`, (value) => /^[^\s"<>&]+$/.test(value)).optional(),
@@ -32,9 +30,7 @@ const schema = inputsOf<LocationConstraintArgs<pulumi.Input<string>>>()({
     /^[^\s"<>&\p{Cc}]+$/u.test(value),
   ).optional(),
   role: role.optional(),
-  resourceDiscovery: z
-    .enum(["always", "never", "exclusive"], { error: (issue) => wrong(issue.input, expectedDiscovery) })
-    .optional(),
+  resourceDiscovery: oneOf(["always", "never", "exclusive"]).optional(),
   ...constraintSchema,
 }).superRefine((inputs, context) => {
   checkExclusiveForms(inputs, context, { required: ["node"], alternative: "rule" });

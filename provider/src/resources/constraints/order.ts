@@ -5,18 +5,14 @@ import type { OrderConstraintArgs } from "../../sdk/orderConstraint";
 import { constraintLifecycle } from "./lifecycle";
 import { action, checkExclusiveForms, constraintSchema, orderSets } from "./schema";
 import { define, inputsOf } from "../../lifecycle/define";
-import { flag, id, wrong } from "../../lifecycle/schema";
-
-const expectedKind = `"Mandatory", "Optional" or "Serialize"`;
+import { flag, id, oneOf } from "../../lifecycle/schema";
 
 const schema = inputsOf<OrderConstraintArgs<pulumi.Input<string>>>()({
   first: id.optional(),
   then: id.optional(),
   firstAction: action.optional(),
   thenAction: action.optional(),
-  kind: z
-    .enum(["Mandatory", "Optional", "Serialize"], { error: (issue) => wrong(issue.input, expectedKind) })
-    .optional(),
+  kind: oneOf(["Mandatory", "Optional", "Serialize"]).optional(),
   symmetrical: flag.optional(),
   sets: orderSets,
   ...constraintSchema,

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { CommonInputs, Properties } from "../../manifest/inputs";
 import type { Ownership } from "./ownership";
-import { adopt, connection, flag, id, wrong } from "../../lifecycle/schema";
+import { adopt, connection, flag, id, wrong, oneOf } from "../../lifecycle/schema";
 
 /** The schemas of the inputs that every constraint type has. */
 export const constraintSchema = { connection, resourceId: id, adopt: adopt.optional(), rollback: flag.optional() };
@@ -15,17 +15,9 @@ export const score = z
     error: (issue) => wrong(issue.input, expectedScore),
   });
 
-const expectedRole = `"Started", "Stopped", "Promoted" or "Unpromoted"`;
+export const role = oneOf(["Started", "Stopped", "Promoted", "Unpromoted"]);
 
-export const role = z.enum(["Started", "Stopped", "Promoted", "Unpromoted"], {
-  error: (issue) => wrong(issue.input, expectedRole),
-});
-
-const expectedAction = `"start", "stop", "promote" or "demote"`;
-
-export const action = z.enum(["start", "stop", "promote", "demote"], {
-  error: (issue) => wrong(issue.input, expectedAction),
-});
+export const action = oneOf(["start", "stop", "promote", "demote"]);
 
 const expectedSets = `a list of sets, such as [{ resources: ["one", "two"] }, { resources: ["three"] }]`;
 

@@ -5,17 +5,13 @@ import type { TicketConstraintArgs } from "../../sdk/ticketConstraint";
 import { constraintLifecycle } from "./lifecycle";
 import { checkExclusiveForms, constraintSchema, role, ticketSets } from "./schema";
 import { define, inputsOf } from "../../lifecycle/define";
-import { id, text, wrong } from "../../lifecycle/schema";
-
-const expectedLossPolicy = `"stop", "demote", "fence" or "freeze"`;
+import { id, text, oneOf } from "../../lifecycle/schema";
 
 const schema = inputsOf<TicketConstraintArgs<pulumi.Input<string>>>()({
   ticket: text(`a ticket's name, such as "berlin"`, (value) => /^[\w-]+$/.test(value)),
   resource: id.optional(),
   role: role.optional(),
-  lossPolicy: z
-    .enum(["stop", "demote", "fence", "freeze"], { error: (issue) => wrong(issue.input, expectedLossPolicy) })
-    .optional(),
+  lossPolicy: oneOf(["stop", "demote", "fence", "freeze"]).optional(),
   sets: ticketSets,
   ...constraintSchema,
 }).superRefine((inputs, context) =>

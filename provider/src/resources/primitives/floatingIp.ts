@@ -25,12 +25,7 @@ import { importedMemberInputs, importedValues } from "./importedInputs";
 import { readOptions } from "./optionSpellings";
 import { primitiveLifecycle } from "./lifecycle";
 import { verifyOnRefresh, verifyStarted } from "./verify";
-import {
-  readAttributes,
-  incompleteIfInterrupted,
-  incompleteIfHeldStopped,
-  type DeclaredPrimitive,
-} from "../../plan/primitive";
+import { readMetaState, type DeclaredPrimitive } from "../../plan/primitive";
 import { operationsFromInputs, readMonitorInterval, readTimeouts } from "../../plan/operations";
 import { primitivesDeclared } from "../../manifest/queries";
 import { addressTraits } from "../../manifest/traits";
@@ -144,9 +139,7 @@ export const floatingIp = define<FloatingIpOutputs>()({
       monitorInterval: readMonitorInterval(primitive, state.monitorInterval),
       options: readOptions(session, primitive, state),
       timeouts: readTimeouts(primitive, state.timeouts),
-      meta: readAttributes(primitive.meta, state.meta),
-      ...incompleteIfInterrupted(primitive),
-      ...incompleteIfHeldStopped(primitive, state.group),
+      ...readMetaState(primitive, state),
       ...(isHealthy && passesVerify ? {} : { incomplete: true }),
       activeNode: state.group === undefined ? status.resources.get(state.resourceId)?.nodes[0] : undefined,
     };

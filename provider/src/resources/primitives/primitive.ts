@@ -10,13 +10,7 @@ import type { Cib } from "../../model/cib";
 import { fullUnitName, shortAgentName, shortUnitName } from "../../model/unit";
 import { sameText } from "../../model/values";
 import { readOperations } from "../../plan/operations";
-import {
-  readAttributes,
-  incompleteIfInterrupted,
-  incompleteIfHeldStopped,
-  primitiveUtilization,
-  type DeclaredPrimitive,
-} from "../../plan/primitive";
+import { readAttributes, primitiveUtilization, readMetaState, type DeclaredPrimitive } from "../../plan/primitive";
 import type { PrimitiveArgs, PrimitiveOutputs } from "../../sdk/primitive";
 import { maxDisruptionSchema, objectSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
@@ -132,10 +126,8 @@ export const primitive = define<PrimitiveOutputs>()({
       ...state,
       options: readOptions(session, configured, state),
       operations: readOperations(configured, state.operations),
-      meta: readAttributes(configured.meta, state.meta),
       utilization: readAttributes(primitiveUtilization(configured), state.utilization, sameText),
-      ...incompleteIfInterrupted(configured),
-      ...incompleteIfHeldStopped(configured, state.group),
+      ...readMetaState(configured, state),
       activeNode: state.group === undefined ? findActiveNode(status, [state.resourceId]) : undefined,
     };
   },

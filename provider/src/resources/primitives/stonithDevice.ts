@@ -4,12 +4,7 @@ import { assertOptionsMatchMetadata } from "../../preflight/metadata";
 import { observeShared } from "../../cluster/cibReader";
 import { sameValue } from "../../model/values";
 import { readOperations } from "../../plan/operations";
-import {
-  readAttributes,
-  incompleteIfInterrupted,
-  incompleteIfHeldStopped,
-  type DeclaredPrimitive,
-} from "../../plan/primitive";
+import { readMetaState, type DeclaredPrimitive } from "../../plan/primitive";
 import type { StonithDeviceArgs, StonithDeviceOutputs } from "../../sdk/stonithDevice";
 import { objectSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
@@ -93,9 +88,7 @@ export const stonithDevice = define<StonithDeviceOutputs>()({
       options: readOptions(session, primitive, state),
       hosts: readHosts(primitive.options, state.hosts),
       operations: readOperations(primitive, state.operations),
-      meta: readAttributes(primitive.meta, state.meta),
-      ...incompleteIfInterrupted(primitive),
-      ...incompleteIfHeldStopped(primitive, undefined),
+      ...readMetaState(primitive, state),
       activeNode: status.resources.get(state.resourceId)?.nodes[0],
     };
   },

@@ -80,14 +80,7 @@ import {
 import { isBeingReplaced, replacedId, previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
 import { willMemberReturn, deleteDeclaredPrimitive } from "./lifecycle";
 import { restoreHotStandbyCommands } from "../group/hotStandby";
-import {
-  planPrimitive,
-  readAttributes,
-  adoptedPrimitiveBaseline,
-  incompleteIfInterrupted,
-  incompleteIfHeldStopped,
-  type DeclaredPrimitive,
-} from "../../plan/primitive";
+import { planPrimitive, adoptedPrimitiveBaseline, readMetaState, type DeclaredPrimitive } from "../../plan/primitive";
 import { operationsFromInputs, readMonitorInterval, readTimeouts } from "../../plan/operations";
 import { releaseSurplusBans } from "../../plan/requiredServices";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -264,9 +257,7 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
       registeredUnit,
       monitorInterval: readMonitorInterval(primitive, state.monitorInterval),
       timeouts: readTimeouts(primitive, state.timeouts),
-      meta: readAttributes(primitive.meta, state.meta),
-      ...incompleteIfInterrupted(primitive),
-      ...incompleteIfHeldStopped(primitive, state.group),
+      ...readMetaState(primitive, state),
       activeNode: state.group === undefined ? status.resources.get(state.resourceId)?.nodes[0] : undefined,
     };
   },

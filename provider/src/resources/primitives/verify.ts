@@ -10,7 +10,7 @@ import { checkIntake } from "../../await/intake";
 import type { StartedResources } from "../../await/start";
 import type { Cib } from "../../model/cib";
 import { findHotStandby } from "../../model/hotStandby";
-import { flag, port, text, wrong, numeric } from "../../lifecycle/schema";
+import { flag, port, text, wrong, numeric, oneOf } from "../../lifecycle/schema";
 import type { Verify } from "../../sdk/args";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -40,7 +40,7 @@ export const verifySchema = z.strictObject(
     starttls: flag.optional(),
     certificate: z.strictObject({ name: hostName, days: days.optional() }).optional(),
     from: z
-      .array(z.enum(["passive", "pulumi"], { error: (issue) => wrong(issue.input, expectedViewpoint) }), {
+      .array(oneOf(["passive", "pulumi"], expectedViewpoint), {
         error: (issue) => wrong(issue.input, `a list of ${expectedViewpoint}`),
       })
       .min(1, `is empty: it must contain ${expectedViewpoint}, or be left out`)

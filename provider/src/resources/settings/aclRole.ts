@@ -14,13 +14,12 @@ import {
 } from "../../plan/aclRole";
 import type { AclRoleArgs } from "../../sdk/aclRole";
 import { define, inputsOf } from "../../lifecycle/define";
-import { adopt, connection, id, text, wrong } from "../../lifecycle/schema";
+import { adopt, connection, id, text, oneOf } from "../../lifecycle/schema";
 import { previousIfSameObject } from "../../lifecycle/replacements";
 import { settingsLifecycle, withKeptWarning } from "./lifecycle";
 import { dependencyTimeoutSeconds, waitForDependencies } from "../../operations/dependencies";
 import { hasAcls } from "../../lifecycle/ownerMarks";
 
-const expectedAccess = `"read", "write" or "deny"`;
 const isUserName = (value: string): boolean => /^[^\s\p{Cc}"'<>&]+$/u.test(value);
 /** A rough syntax check: the path is absolute, and its quotes, brackets and parentheses are balanced. */
 const isXPath = (value: string): boolean => {
@@ -32,7 +31,7 @@ const isXPath = (value: string): boolean => {
 const permission = z
   .strictObject(
     {
-      access: z.enum(["read", "write", "deny"], { error: (issue) => wrong(issue.input, expectedAccess) }),
+      access: oneOf(["read", "write", "deny"]),
       xpath: text(`an XPath of the configuration, such as "/cib" or "//constraints"`, isXPath).optional(),
       reference: id.optional(),
     },

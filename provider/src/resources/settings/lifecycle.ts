@@ -25,19 +25,18 @@ export interface SettingsPlan<Outputs> {
 /**
  * Converts the plan of a deletion. It adds a warning if the object stays because it holds entries that others added.
  */
-export function withKeptWarning({
-  commands,
-  kept,
-}: {
-  readonly commands: readonly PcsCommand[];
-  readonly kept: readonly string[];
-}): SettingsPlan<unknown> {
+export function withKeptWarning(
+  { commands, kept }: { readonly commands: readonly PcsCommand[]; readonly kept: readonly string[] },
+  consequence = "",
+): SettingsPlan<unknown> {
   return {
     commands,
     warnings:
       kept.length === 0
         ? []
-        : [`is left in the cluster, because it still contains ${kept.join(", ")}, which someone else added.`],
+        : [
+            `is left in the cluster, because it still contains ${kept.join(", ")}, which someone else added${consequence}.`,
+          ],
   };
 }
 

@@ -7,7 +7,7 @@ import type { TagArgs } from "../../sdk/tag";
 import { define, inputsOf } from "../../lifecycle/define";
 import { adopt, connection, id } from "../../lifecycle/schema";
 import { previousIfSameObject } from "../../lifecycle/replacements";
-import { settingsLifecycle } from "./lifecycle";
+import { settingsLifecycle, withKeptWarning } from "./lifecycle";
 import { dependencyTimeoutSeconds, waitForDependencies } from "../../operations/dependencies";
 import { tagTraits } from "../../manifest/traits";
 
@@ -43,18 +43,8 @@ const lifecycle = settingsLifecycle<Inputs, object>({
   },
   planRemoval(session, cib, state) {
     const { commands, kept, named: referrers } = planTagDeletion(cib, toDeclared(state));
-    return {
-      commands,
-      warnings:
-        kept.length === 0
-          ? []
-          : [
-              `is left in the cluster, because it still contains ${kept.join(", ")}, which someone else added` +
-                (referrers.length === 0
-                  ? `.`
-                  : `; ${referrers.join(", ")} now applies only to these, and no longer to ${state.resources.join(", ")}.`),
-            ],
-    };
+    const scope = `; ${referrers.join(", ")} now applies only to these, and no longer to ${state.resources.join(", ")}`;
+    return withKeptWarning({ commands, kept }, referrers.length === 0 ? "" : scope);
   },
   waitForDependencies: (session, inputs) =>
     waitForDependencies(
