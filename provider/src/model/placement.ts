@@ -1,7 +1,7 @@
 /** Parses the parts of a CIB that determine where Pacemaker may run each resource. */
 import { withoutOverriddenProperties } from "./propertyNames";
-import { child, children, descendants, parseXml, type XmlElement } from "./xml";
-import { referenceElementNames } from "./attributes";
+import { child, children, parseXml, type XmlElement } from "./xml";
+import { indexConfiguration } from "./attributes";
 import { readOperationHistory } from "./history";
 import { createMemo, indexBy, type Lookup, type Memo } from "./lookup";
 import { sortByPrecedence, parseScore } from "./score";
@@ -83,10 +83,6 @@ export function parsePlacement(text: string): Placement {
   const configuration = child(root, "configuration");
   if (root.name !== "cib" || !configuration)
     throw new Error(`expected a <cib> with a <configuration>, found <${root.name}>`);
-  const byId = new Map<string, XmlElement>();
-  for (const element of descendants(configuration))
-    if (element.attributes.id !== undefined && !referenceElementNames.has(element.name))
-      byId.set(element.attributes.id, element);
   const status = child(root, "status");
   const objects = new Map<string, PlacedObject>();
   collectObjects(child(configuration, "resources"), undefined, objects);
@@ -101,7 +97,7 @@ export function parsePlacement(text: string): Placement {
         { granted: isTrue(attributes.granted), standby: isTrue(attributes.standby) },
       ]),
     ),
-    byId,
+    byId: indexConfiguration(configuration).elements,
     misconfigured: new Set(
       readOperationHistory(root)
         .filter(({ exitCode }) => exitCode === notConfiguredExitCode)

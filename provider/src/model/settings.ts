@@ -3,8 +3,8 @@
  */
 import { clusterMarksSetId } from "../pcs/commands";
 import type { Cib } from "./cib";
-import { sortByPrecedence, parseScore } from "./score";
 import { child, children, parseXml, type XmlElement } from "./xml";
+import { sortSetsByPrecedence } from "./placement";
 
 const configurations = new WeakMap<Cib, XmlElement>();
 
@@ -60,13 +60,9 @@ export function clusterMarks(cib: Cib): Readonly<Record<string, string>> {
 export function propertySets(cib: Cib): SettingSet[] {
   const sets = propertySetElements(cib).filter(({ attributes }) => attributes.id !== clusterMarksSetId);
   const isBootstrapSet = ({ attributes }: XmlElement) => attributes.id === bootstrapPropertySetId;
-  return [
-    ...sets.filter(isBootstrapSet),
-    ...sortByPrecedence(
-      sets.filter((set) => !isBootstrapSet(set)),
-      ({ attributes }) => parseScore(attributes.score),
-    ),
-  ].map(parseSettingSet);
+  return [...sets.filter(isBootstrapSet), ...sortSetsByPrecedence(sets.filter((set) => !isBootstrapSet(set)))].map(
+    parseSettingSet,
+  );
 }
 
 /** Returns the values that always apply: sets with a rule are skipped, and the first set that defines a name wins. */
@@ -93,8 +89,7 @@ export function nodeSettings(cib: Cib, name: string): NodeSettings | undefined {
     ({ attributes }) => (attributes.uname ?? attributes.id) === name,
   );
   if (!node) return undefined;
-  const readSets = (setName: string) =>
-    sortByPrecedence(children(node, setName), ({ attributes }) => parseScore(attributes.score)).map(parseSettingSet);
+  const readSets = (setName: string) => sortSetsByPrecedence(children(node, setName)).map(parseSettingSet);
   return {
     id: node.attributes.id ?? "",
     attributes: readSets("instance_attributes"),
