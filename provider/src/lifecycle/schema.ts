@@ -170,11 +170,7 @@ export function checkPrefix(inputs: { ip?: unknown; cidrNetmask?: unknown }, con
     inputs.cidrNetmask > 32 &&
     inputs.cidrNetmask <= 128 // Larger values are rejected by the `prefix` schema.
   )
-    context.addIssue({
-      code: "custom",
-      path: ["cidrNetmask"],
-      message: wrong(inputs.cidrNetmask, `1 to 32 for the IPv4 address ${inputs.ip}`),
-    });
+    rejectInput(context, ["cidrNetmask"], wrong(inputs.cidrNetmask, `1 to 32 for the IPv4 address ${inputs.ip}`));
 }
 
 /** Rejects a resource that names itself as its group or as one of its members. */
@@ -184,11 +180,11 @@ export function checkOwnId(
 ): void {
   const { resourceId, group, members } = inputs;
   const addIssueAt = (path: (string | number)[]) =>
-    context.addIssue({
-      code: "custom",
+    rejectInput(
+      context,
       path,
-      message: `is ${JSON.stringify(resourceId)}, which is the resource's own id: a group and its members need different ones`,
-    });
+      `is ${JSON.stringify(resourceId)}, which is the resource's own id: a group and its members need different ones`,
+    );
   if (group !== undefined && group === resourceId) addIssueAt(["group"]);
   if (Array.isArray(members) && members.includes(resourceId)) addIssueAt(["members", members.indexOf(resourceId)]);
 }
@@ -276,7 +272,7 @@ export function attributes(reserved: Readonly<Record<string, string>>) {
     .superRefine((values, context) => {
       for (const [name, value] of Object.entries(values)) {
         const message = findAttributeProblem(name, value, reserved);
-        if (message !== undefined) context.addIssue({ code: "custom", path: [name], message });
+        if (message !== undefined) rejectInput(context, [name], message);
       }
     });
 }
@@ -307,4 +303,9 @@ export function asStrings(
   values: Readonly<Record<string, string | number | boolean>> | undefined,
 ): Record<string, string> {
   return Object.fromEntries(Object.entries(values ?? {}).map(([name, value]) => [name, String(value)]));
+}
+
+/** Reports an invalid value from within `superRefine`. The message follows the name of the input at `path`. */
+export function rejectInput(context: z.RefinementCtx, path: PropertyKey[], message: string): void {
+  context.addIssue({ code: "custom", path, message });
 }

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { pendingMembership } from "../../common/connection";
 import { hostSchema } from "../../ssh/connectionSchema";
 import { inputsOf } from "../../lifecycle/define";
-import { adopt, connection, flag, holdsUnknown, strandedMail, text, wrong } from "../../lifecycle/schema";
+import { adopt, connection, flag, holdsUnknown, strandedMail, text, wrong, rejectInput } from "../../lifecycle/schema";
 import {
   maxLinks,
   optionGroups,
@@ -60,7 +60,7 @@ const options = (group: OptionGroupName) =>
   z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).superRefine((values, context) => {
     for (const [option, value] of Object.entries(values)) {
       const message = findOptionProblem(group, option, value);
-      if (message !== undefined) context.addIssue({ code: "custom", path: [option], message });
+      if (message !== undefined) rejectInput(context, [option], message);
     }
   });
 

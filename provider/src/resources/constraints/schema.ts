@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { CommonInputs, Properties } from "../../manifest/inputs";
 import type { Ownership } from "./ownership";
-import { adopt, connection, flag, id, wrong, oneOf } from "../../lifecycle/schema";
+import { adopt, connection, flag, id, wrong, oneOf, rejectInput } from "../../lifecycle/schema";
 
 /** The schemas of the inputs that every constraint type has. */
 export const constraintSchema = { connection, resourceId: id, adopt: adopt.optional(), rollback: flag.optional() };
@@ -66,7 +66,7 @@ export function checkExclusiveForms(
 ): void {
   const isGiven = (name: string) => inputs[name] !== undefined;
   const explanation = `set either ${required.join(" and ")}, or ${alternative}`;
-  const say = (name: string, message: string) => context.addIssue({ code: "custom", path: [name], message });
+  const say = (name: string, message: string) => rejectInput(context, [name], message);
   if (isGiven(alternative))
     for (const name of [...required, ...optional].filter(isGiven))
       say(name, `cannot be combined with ${alternative}: ${explanation}`);

@@ -6,7 +6,7 @@ import { z } from "zod";
 import { normalizePem } from "../../postfix/declaredText";
 import { postfixFilePaths, resolvePostfixPath } from "../../postfix/desiredFiles";
 import { account, content, file, mode, namedFiles } from "./schema";
-import { text, controlCharacter } from "../../lifecycle/schema";
+import { text, controlCharacter, rejectInput } from "../../lifecycle/schema";
 
 const expectedMainValue = `a string, a number, true or false, a list of strings, null, or { perNode: { NODE: value } }`;
 
@@ -70,7 +70,7 @@ const map = z.strictObject({
 
 const tls = z.strictObject({ key: content, cert: content }).superRefine(({ key, cert }, context) => {
   const problem = findTlsProblem(normalizePem(key), normalizePem(cert));
-  if (problem) context.addIssue({ code: "custom", path: [problem.path], message: problem.message });
+  if (problem) rejectInput(context, [problem.path], problem.message);
 });
 
 /**
@@ -137,11 +137,6 @@ export function checkDuplicateFiles(folder: string, inputs: PostfixInputs, conte
   for (const { path, place } of declaredFiles(folder, inputs)) {
     const firstInput = inputsByPath.get(path);
     if (firstInput === undefined) inputsByPath.set(path, place.join("."));
-    else
-      context.addIssue({
-        code: "custom",
-        path: place,
-        message: `is the same file as ${firstInput}: declare it in one place`,
-      });
+    else rejectInput(context, place, `is the same file as ${firstInput}: declare it in one place`);
   }
 }

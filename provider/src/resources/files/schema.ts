@@ -1,7 +1,7 @@
 /** The input schemas that SynchronizedFiles and PostfixConfiguration share. */
 import { z } from "zod";
 import { padFileMode } from "../../model/files";
-import { text } from "../../lifecycle/schema";
+import { text, rejectInput } from "../../lifecycle/schema";
 
 /** Whether the value is a normalized absolute path without control characters or braces, which mark placeholders. */
 function isPath(value: string): boolean {
@@ -63,11 +63,11 @@ export const folderList = z.array(
 function checkPaths(names: readonly string[], pathOf: (name: string) => string, context: z.RefinementCtx): void {
   for (const name of names)
     if (!isPath(pathOf(name)))
-      context.addIssue({
-        code: "custom",
-        path: [name],
-        message: `is not an absolute file path without "//", "." or "..", such as "/etc/haproxy/haproxy.cfg"`,
-      });
+      rejectInput(
+        context,
+        [name],
+        `is not an absolute file path without "//", "." or "..", such as "/etc/haproxy/haproxy.cfg"`,
+      );
 }
 
 /** The schema of a command as an argument list, which starts with the absolute path of the program. */
@@ -92,11 +92,11 @@ export function checkPlaceholders(inputs: { files?: unknown; check?: unknown }, 
   for (const argument of check.filter((item) => typeof item === "string"))
     for (const [, name] of argument.matchAll(/\{(\/[^{}]*)\}/g))
       if (!paths.some((path) => path === name || path.startsWith(`${name}/`)))
-        context.addIssue({
-          code: "custom",
-          path: ["check"],
-          message: `refers to {${name}}, which is neither a declared file nor a folder that contains one`,
-        });
+        rejectInput(
+          context,
+          ["check"],
+          `refers to {${name}}, which is neither a declared file nor a folder that contains one`,
+        );
 }
 
 /** Returns the map of files with each mode padded to four digits, so that "644" and "0644" cause no diff. */

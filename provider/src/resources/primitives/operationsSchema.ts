@@ -4,7 +4,15 @@ import type { Properties } from "../../manifest/inputs";
 import { isPcsDuration, parseDuration } from "../../model/duration";
 import { canonicalMonitorRole, isProbe } from "../../plan/monitors";
 import type { Operations } from "../../plan/operations";
-import { asStrings, attributes, schemaFailures, text, unknownValue, type CheckFailure } from "../../lifecycle/schema";
+import {
+  asStrings,
+  attributes,
+  schemaFailures,
+  text,
+  unknownValue,
+  rejectInput,
+  type CheckFailure,
+} from "../../lifecycle/schema";
 
 const operation = attributes({
   id: "operation ids are generated automatically",
@@ -12,11 +20,11 @@ const operation = attributes({
 }).superRefine((values, context) => {
   for (const name of ["interval", "timeout"])
     if (values[name] !== undefined && !isPcsDuration(String(values[name])))
-      context.addIssue({
-        code: "custom",
-        path: [name],
-        message: `is ${JSON.stringify(values[name])}, but must be a time with its unit, such as "30s"`,
-      });
+      rejectInput(
+        context,
+        [name],
+        `is ${JSON.stringify(values[name])}, but must be a time with its unit, such as "30s"`,
+      );
 });
 
 type Attributes = z.output<typeof operation>;
@@ -38,26 +46,26 @@ function checkMonitorsDiffer(monitors: readonly Attributes[], context: z.Refinem
     const { role, interval } = asStrings(monitor);
     const canonicalRole = canonicalMonitorRole(role);
     if (canonicalRole === undefined && role !== unknownValue)
-      context.addIssue({
-        code: "custom",
-        path: [index, "role"],
-        message: `is ${JSON.stringify(role)}, but must be "Promoted", "Unpromoted", "Started" or "Stopped"`,
-      });
+      rejectInput(
+        context,
+        [index, "role"],
+        `is ${JSON.stringify(role)}, but must be "Promoted", "Unpromoted", "Started" or "Stopped"`,
+      );
     if (canonicalRole !== undefined && roles.has(canonicalRole))
-      context.addIssue({
-        code: "custom",
-        path: [index, "role"],
-        message: `is ${JSON.stringify(role) ?? "missing"}, but each monitor of the list must have a different role`,
-      });
+      rejectInput(
+        context,
+        [index, "role"],
+        `is ${JSON.stringify(role) ?? "missing"}, but each monitor of the list must have a different role`,
+      );
     if (canonicalRole !== undefined) roles.add(canonicalRole);
     const duration = interval === undefined ? undefined : parseDuration(interval);
     if (duration === undefined) continue;
     if (duration === 0 || intervals.has(duration))
-      context.addIssue({
-        code: "custom",
-        path: [index, "interval"],
-        message: `is ${JSON.stringify(interval)}, but each monitor of the list must have a different interval of more than zero`,
-      });
+      rejectInput(
+        context,
+        [index, "interval"],
+        `is ${JSON.stringify(interval)}, but each monitor of the list must have a different interval of more than zero`,
+      );
     intervals.add(duration);
   }
 }
@@ -78,11 +86,7 @@ const operationName = text(`the name of an operation, such as "monitor"`, (value
 export const operationsSchema = z.record(operationName, operationOrList).superRefine((byName, context) => {
   for (const [name, value] of Object.entries(byName))
     if (name !== "monitor" && Array.isArray(value))
-      context.addIssue({
-        code: "custom",
-        path: [name],
-        message: `is a list, but must be an object of names and values: only monitor takes a list`,
-      });
+      rejectInput(context, [name], `is a list, but must be an object of names and values: only monitor takes a list`);
 });
 
 /** The schema of the plugin's `monitors` input, which other languages use instead of a list in `operations.monitor`. */

@@ -14,7 +14,7 @@ import { readAttributes, primitiveUtilization, readMetaState, type DeclaredPrimi
 import type { PrimitiveArgs, PrimitiveOutputs } from "../../sdk/primitive";
 import { maxDisruptionSchema, objectSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
-import { asStrings, attributes, checkOwnId, id, strandedMail, text, unit } from "../../lifecycle/schema";
+import { asStrings, attributes, checkOwnId, id, strandedMail, text, unit, rejectInput } from "../../lifecycle/schema";
 import { assertChangedAddressIsFree, declaredAddress } from "./declaredAddress";
 import { importedMeta, importedValues } from "./importedInputs";
 import { readOptions } from "./optionSpellings";
@@ -42,11 +42,11 @@ const schema = inputsOf<PrimitiveArgs>()({
   .superRefine(checkOwnId)
   .superRefine((inputs, context) => {
     if (inputs.spoolOf !== undefined && !declaredSpool(inputs))
-      context.addIssue({
-        code: "custom",
-        path: ["spoolOf"],
-        message: `must be a unit of Postfix, and needs the agent "ocf:heartbeat:Filesystem" with the option "directory"`,
-      });
+      rejectInput(
+        context,
+        ["spoolOf"],
+        `must be a unit of Postfix, and needs the agent "ocf:heartbeat:Filesystem" with the option "directory"`,
+      );
   });
 
 type Inputs = z.output<typeof schema>;

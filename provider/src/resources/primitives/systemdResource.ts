@@ -65,6 +65,7 @@ import {
   strandedMail,
   unit,
   withoutColdStandby,
+  rejectInput,
 } from "../../lifecycle/schema";
 import { importedMemberInputs } from "./importedInputs";
 import { warnIfServedNowhere } from "../../await/intake";
@@ -106,11 +107,7 @@ const schema = inputsOf<SystemdResourceArgs>()({
   .superRefine(checkOwnId)
   .superRefine(({ resourceId, group, requiredBy }, context) => {
     if (requiredBy !== undefined && (group === undefined || requiredBy === resourceId))
-      context.addIssue({
-        code: "custom",
-        path: ["requiredBy"],
-        message: `must name another member of the resource's group`,
-      });
+      rejectInput(context, ["requiredBy"], `must name another member of the resource's group`);
   });
 
 type Inputs = z.output<typeof schema>;

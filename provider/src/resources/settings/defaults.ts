@@ -19,7 +19,7 @@ import { readAttributes } from "../../plan/primitive";
 import type { DefaultsScope } from "../../pcs/commands";
 import type { DefaultsArgs, DefaultsOutputs } from "../../sdk/defaults";
 import { define, inputsOf } from "../../lifecycle/define";
-import { adopt, asStrings, attributes, connection, id, text } from "../../lifecycle/schema";
+import { adopt, asStrings, attributes, connection, id, text, rejectInput } from "../../lifecycle/schema";
 import { sameIdReplacementInputs } from "../../lifecycle/replacements";
 import { settingsLifecycle, withKeptWarning } from "./lifecycle";
 import { withoutMarked } from "./ownedValues";
@@ -41,8 +41,7 @@ const schemaFor = (validateValues: typeof validateResourceMeta) =>
     adopt: adopt.optional(),
     values: attributes({ [stagedMark]: reservedMarkReason, [movingMark]: reservedMarkReason }).superRefine(
       (values, context) => {
-        for (const [name, message] of validateValues(asStrings(values)))
-          context.addIssue({ code: "custom", path: [name], message });
+        for (const [name, message] of validateValues(asStrings(values))) rejectInput(context, [name], message);
       },
     ),
     rule: rule.optional(),

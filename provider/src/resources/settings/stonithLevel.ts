@@ -12,7 +12,7 @@ import type { DeclaredFencingLevel } from "../../plan/stonithLevel";
 import type { FencingTarget } from "../../pcs/commands";
 import type { StonithLevelArgs } from "../../sdk/stonithLevel";
 import { define, inputsOf } from "../../lifecycle/define";
-import { adopt, connection, id, text } from "../../lifecycle/schema";
+import { adopt, connection, id, text, rejectInput } from "../../lifecycle/schema";
 import { declaredNodes } from "../../lifecycle/namedNodes";
 import { hasRecordedReplacement } from "../../lifecycle/replacements";
 import { namedMark } from "../../marks/owner";
@@ -42,11 +42,7 @@ const schema = inputsOf<StonithLevelArgs>()({
   devices: z.array(id).min(1, "is empty, but a level needs at least one device"),
 }).superRefine(({ node, pattern, attribute }, context) => {
   if ([node, pattern, attribute].filter((target) => target !== undefined).length !== 1)
-    context.addIssue({
-      code: "custom",
-      path: ["node"],
-      message: `or "pattern" or "attribute" must be set, but only one of the three`,
-    });
+    rejectInput(context, ["node"], `or "pattern" or "attribute" must be set, but only one of the three`);
 });
 
 type Inputs = z.output<typeof schema>;
