@@ -134,7 +134,7 @@ test("the preview calls files unproven unless they have a check or cause a resta
 test("the preview installs a missing file, replaces another, and names nodes with the same work together", async () => {
   const path = "/etc/default/postgrey";
   const textWith = async (present: object): Promise<string | undefined> =>
-    (await deploy(hot, {}, { present })).messages[0];
+    (await deploy(hot, { service: "ip" }, { present })).messages[0];
   assert.equal(await textWith({}), `expected: files: this change will install ${path} on two, one (active, last).`);
   assert.equal(
     await textWith({ [path]: { sha256: "0" } }),

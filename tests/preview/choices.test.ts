@@ -33,7 +33,6 @@ const node = (name: string, more: object = {}) => ({
   online: true,
   pending: false,
   standby: false,
-  standbyOnFail: false,
   maintenance: false,
   unclean: false,
   shutdown: false,

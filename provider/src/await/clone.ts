@@ -14,6 +14,7 @@ import { newStartFailures } from "./startFailures";
 import { startTimeoutSeconds } from "./start";
 import { waitFor, type WaitOptions } from "./wait";
 import { formatDiagnostics } from "../diagnosis/diagnostic";
+import { notConfiguredExitCode } from "../model/placement";
 
 /** The nodes that run an instance of a clone, and the nodes whose instance is promoted. */
 export interface CloneInstances {
@@ -129,9 +130,6 @@ export async function waitForClone(
   return instances;
 }
 
-/** OCF_ERR_CONFIGURED, after which Pacemaker starts the resource nowhere. */
-const exitNotConfigured = 6;
-
 /**
  * Returns the primitives whose probe has reported that they are not configured. Pacemaker probes a new primitive before
  * its clone exists, with this result if the agent needs the clone's attributes, as DRBD's does.
@@ -140,7 +138,7 @@ export function findMisconfiguredProbes({ failures }: ClusterStatus, primitiveId
   return primitiveIds.filter((id) =>
     failures.some(
       ({ resource, operationKey, exitCode }) =>
-        resource === id && operationKey.endsWith("_monitor_0") && exitCode === exitNotConfigured,
+        resource === id && operationKey.endsWith("_monitor_0") && exitCode === notConfiguredExitCode,
     ),
   );
 }

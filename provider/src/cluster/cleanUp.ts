@@ -2,7 +2,7 @@
 import { withNodeFailover, runClusterCommand } from "./nodes/nodeSet";
 import { observeRecent, type ClusterReader } from "./cibReader";
 
-const crmResource = "/usr/sbin/crm_resource";
+export const crmResource = "/usr/sbin/crm_resource";
 
 /** Clears the failures of a resource (`crm_resource --cleanup`) on one node or on all nodes. It is safe to repeat. */
 export function cleanUpResource(session: ClusterReader, id: string, node?: string): Promise<void> {

@@ -4,7 +4,7 @@ import { expectChange } from "../cluster/transaction/batchWindow";
 import { pendingMembership } from "../common/connection";
 import type { PacemakerError } from "../common/errors";
 import { resourceInfoOf } from "../manifest/codec";
-import type { Inputs, Properties } from "../manifest/inputs";
+import { isProperties, type Inputs, type Properties } from "../manifest/inputs";
 import { readLintSettings } from "../preview/lintFindings";
 import type { ClusterSession } from "../session/clusterSession";
 import { messageOf, toCheckFailure, withoutHiddenInputs } from "../lifecycle/boundary";
@@ -86,9 +86,6 @@ function normalizedInputs(type: ResourceType, news: Properties): Inputs {
   }
   return asInputs(type.normalize(inputs));
 }
-
-const isProperties = (value: unknown): value is Properties =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** Pulumi omits undefined inputs, but a secret that resolves to undefined arrives as null. */
 const withoutNulls = (properties: Properties): Properties =>

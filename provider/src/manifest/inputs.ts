@@ -15,3 +15,6 @@ export interface CommonInputs {
 
 /** The inputs, or the state, of a resource of any type. */
 export type Inputs = CommonInputs & ClusterRef & Properties;
+
+export const isProperties = (value: unknown): value is Properties =>
+  typeof value === "object" && value !== null && !Array.isArray(value);

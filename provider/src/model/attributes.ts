@@ -39,7 +39,7 @@ export interface ConfigurationIndex {
 /**
  * The elements whose `id` attribute does not define a CIB id, but names another object or a user account on the nodes.
  */
-export const referenceElementNames = new Set(["obj_ref", "resource_ref", "role", "acl_target"]);
+const referenceElementNames = new Set(["obj_ref", "resource_ref", "role", "acl_target"]);
 
 /** Indexes the elements of a CIB's `<configuration>` by id, and records which objects refer to each id. */
 export function indexConfiguration(configuration: XmlElement): ConfigurationIndex {

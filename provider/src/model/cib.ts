@@ -1,7 +1,6 @@
 /** Parses the configuration section of the CIB into primitives, groups, clones and constraints. */
 import {
   effectiveValues,
-  referenceElementNames,
   readAttributeSets,
   indexConfiguration,
   findSharedParts,
@@ -13,7 +12,7 @@ import { parseConstraints, type Constraint } from "./constraints";
 import { createMemo, type Memo } from "./lookup";
 import { parseReferences, type Reference } from "./references";
 import { normalizeRole } from "./values";
-import { child, children, descendants, parseXml, type XmlElement } from "./xml";
+import { child, children, parseXml, type XmlElement } from "./xml";
 
 export { type Constraint } from "./constraints";
 export { type Reference } from "./references";
@@ -151,10 +150,6 @@ export function parseCib(output: string): Cib {
   const configuration = child(root, "configuration");
   if (root.name !== "cib" || !configuration)
     throw new Error(`expected a <cib> with a <configuration>, found <${root.name}>`);
-  const ids = new Map<string, string>();
-  for (const element of descendants(configuration))
-    if (element.attributes.id !== undefined && !referenceElementNames.has(element.name))
-      ids.set(element.attributes.id, element.name);
   const primitives = new Map<string, Primitive>();
   const groups = new Map<string, Group>();
   const clones = new Map<string, Clone>();
@@ -172,7 +167,7 @@ export function parseCib(output: string): Cib {
     constraints: parseConstraints(configuration),
     references: parseReferences(configuration),
     hasTemplates: [...primitives.values()].some(({ template }) => template !== undefined),
-    ids,
+    ids: new Map([...index.elements].map(([id, { name }]) => [id, name])),
     memo: createMemo(),
   };
 }

@@ -26,13 +26,8 @@ export type AgentMetadata = ReadonlyMap<string, AgentParameter>;
  * @returns undefined if the text is not resource agent metadata.
  */
 export function parseAgentMetadata(text: string): AgentMetadata | undefined {
-  let root: XmlElement;
-  try {
-    root = parseXml(text);
-  } catch {
-    return undefined;
-  }
-  if (root.name !== "resource-agent") return undefined;
+  const root = parseIfXml(text);
+  if (root?.name !== "resource-agent") return undefined;
   return parseParameters(root);
 }
 
@@ -50,12 +45,7 @@ export interface AgentAction {
  * metadata.
  */
 export function parseAgentActions(text: string): AgentAction[] {
-  let root: XmlElement;
-  try {
-    root = parseXml(text);
-  } catch {
-    return [];
-  }
+  const root = parseIfXml(text);
   return children(child(root, "actions"), "action").map(({ attributes: { name = "", ...attributes } }) => ({
     name,
     attributes,
@@ -206,5 +196,13 @@ export function expectedOptionValue(name: string, parameter: AgentParameter, val
       return parseDuration(value) === undefined ? `a time with its unit, such as "30s"` : undefined;
     default:
       return expectedAgentValue(parameter, value);
+  }
+}
+
+function parseIfXml(text: string): XmlElement | undefined {
+  try {
+    return parseXml(text);
+  } catch {
+    return undefined;
   }
 }

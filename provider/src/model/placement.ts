@@ -11,7 +11,7 @@ import { parseBoolean } from "./values";
  * OCF_ERR_CONFIGURED, the only exit code after which Pacemaker starts the resource on no node. Other exit codes, such
  * as "not installed", exclude only the node that reported them.
  */
-const notConfiguredExitCode = 6;
+export const notConfiguredExitCode = 6;
 
 /** A primitive in the CIB, or a group, clone or bundle that contains primitives. */
 export interface PlacedObject {

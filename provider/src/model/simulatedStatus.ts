@@ -1,7 +1,7 @@
 /** Parses node states, resource instances and allocation scores from the XML output of crm_simulate. */
 import { child, children, descendants, parseXml, type XmlElement } from "./xml";
 import { parseScore } from "./score";
-import { nodeElementsIn, withoutInstanceNumber, type NodeStatus } from "./status";
+import { nodeElementsIn, withoutInstanceNumber, parseNodeStatus, type NodeStatus } from "./status";
 
 /** The state of one instance of a resource, as reported by crm_simulate. */
 export interface SimulatedInstance {
@@ -15,9 +15,7 @@ export interface SimulatedInstance {
 }
 
 /** The state of a node that determines whether resources can start on it. */
-export interface SimulatedNode extends Omit<NodeStatus, "isStandbyOnFail" | "isRemote"> {
-  /** Whether the node is in standby because an operation with on-fail=standby failed. */
-  readonly standbyOnFail: boolean;
+export interface SimulatedNode extends NodeStatus {
   readonly unclean: boolean;
   readonly shutdown: boolean;
 }
@@ -80,15 +78,10 @@ function recordScore(
   nodes.set(node, choose(nodes.get(node) ?? score, score));
 }
 
-function parseNode({ attributes }: XmlElement): SimulatedNode {
-  const isSet = (name: string) => attributes[name] === "true";
+function parseNode(element: XmlElement): SimulatedNode {
+  const isSet = (name: string) => element.attributes[name] === "true";
   return {
-    name: attributes.name ?? "",
-    online: isSet("online"),
-    pending: isSet("pending"),
-    standby: isSet("standby"),
-    standbyOnFail: isSet("standby_onfail"),
-    maintenance: isSet("maintenance"),
+    ...parseNodeStatus(element),
     unclean: isSet("unclean"),
     shutdown: isSet("shutdown"),
   };

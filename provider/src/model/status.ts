@@ -148,7 +148,7 @@ export function nodeElementsIn(status: XmlElement): XmlElement[] {
   );
 }
 
-function parseNodeStatus({ attributes }: XmlElement): NodeStatus {
+export function parseNodeStatus({ attributes }: XmlElement): NodeStatus {
   return {
     name: attributes.name ?? "",
     online: attributes.online === "true",

@@ -14,16 +14,9 @@ import { explainNoEligibleNode } from "../diagnosis/noEligibleNode";
 import { observe, observeRecent } from "../cluster/cibReader";
 import type { PreCommitHook } from "../cluster/transaction/preCommit";
 import { validateOnCopy, transact } from "../cluster/transaction/transact";
-import { earlyStartNodes } from "./requiredService";
+import { earlyStartNodes, type Member } from "./requiredService";
 import { withStoppedResourcesInError, stopResources } from "./stop";
 import type { ClusterSession } from "../session/clusterSession";
-
-/** A systemd resource that is in the cluster or is about to be created. */
-interface Service {
-  readonly resourceId: string;
-  readonly group?: string;
-  readonly requiredBy?: string;
-}
 
 /**
  * Checks whether stopping a unit that runs outside Pacemaker's control would leave the service down, because Pacemaker
@@ -35,7 +28,7 @@ interface Service {
  */
 export async function checkUnitTakeover(
   observation: Observation,
-  { resourceId: id, group }: Service,
+  { resourceId: id, group }: Member,
   units: UnitOnNodes,
 ): Promise<string | undefined> {
   const { cib, status } = observation;
@@ -62,7 +55,7 @@ export async function checkUnitTakeover(
  * node, but does not stop an instance that Pacemaker already runs. Its `undo` restores the units, unless a resource in
  * the CIB manages the unit by then.
  */
-export function stopAndDisableUnitHook(session: ClusterSession, service: Service, units: UnitOnNodes): PreCommitHook {
+export function stopAndDisableUnitHook(session: ClusterSession, service: Member, units: UnitOnNodes): PreCommitHook {
   const { resourceId: id } = service;
   const changedUnits: UnitChange[] = [];
   let running: Promise<void> | undefined;

@@ -33,7 +33,7 @@ import { stopResources } from "./stop";
 import { assertNotUsedByPostfix } from "./usedByPostfix";
 
 /** A member of a group. The functions of this file do nothing for one without `requiredBy`. */
-interface Member {
+export interface Member {
   readonly resourceId: string;
   readonly group?: string;
   readonly requiredBy?: string;

@@ -19,7 +19,7 @@ import {
   releaseHeldStoppedCommands,
   idsWaitingOnlyFor,
 } from "../marks/staged";
-import { assertIdUnused } from "./refusals";
+import { assertIdUnused, assertNoDifferences } from "./refusals";
 
 /** A primitive as a program declares it. */
 export interface DeclaredPrimitive {
@@ -87,12 +87,7 @@ export function planPrimitive(cib: Cib, declared: DeclaredPrimitive, previous?: 
     ...(isSameAgent ? [] : [`its agent is ${existing.agent}, but the program declares ${declared.agents[0]}`]),
     ...(previous ? [] : primitiveDifferences(existing, declared)),
   ];
-  if (conflicts.length > 0)
-    throw refusedChange(
-      `${id} exists in the cluster and differs from what is declared:\n` +
-        conflicts.map((line) => `- ${line}`).join("\n") +
-        `\nDeclare what the cluster has, ${!previous && (isSameAgent || isUnitChange(existing, declared)) ? `choose another resourceId, or set adopt to "update" to adopt and change it` : `or choose another resourceId`}.`,
-    );
+  assertNoDifferences(id, conflicts, !previous && (isSameAgent || isUnitChange(existing, declared)));
   return [...planUpdate(cib, existing, declared, previous), ...planMembershipMarks(cib, existing, declared, previous)];
 }
 
@@ -342,26 +337,13 @@ export function readAttributes(
   return declared && readDeclared(declared, (name) => existing[name], isSame);
 }
 
-/**
- * Returns `incomplete` for the state if a primitive outside a group is still held stopped. The next update then checks
- * it again, because the object that it waits for may no longer be declared.
- */
-export function incompleteIfHeldStopped(primitive: Primitive, group: string | undefined): { incomplete?: true } {
-  return group === undefined && hasStagedMark(primitive) ? { incomplete: true } : {};
-}
-
-/**
- * Returns `incomplete` for the state if a change of the primitive was interrupted, so that the next update resumes it.
- */
-export function incompleteIfInterrupted(primitive: Primitive): { incomplete?: true } {
-  return hasUnfinishedMark(primitive) ? { incomplete: true } : {};
-}
-
 /** Reads the declared meta attributes, and whether the marks among the others show an unfinished change. */
 export function readMetaState(
   primitive: Primitive,
   { meta, group }: { meta?: Record<string, string | number | boolean>; group?: string },
 ): { meta: typeof meta; incomplete?: true } {
-  const marks = { ...incompleteIfInterrupted(primitive), ...incompleteIfHeldStopped(primitive, group) };
-  return { meta: readAttributes(primitive.meta, meta), ...marks };
+  // The next update resumes an interrupted change. It also checks a primitive outside a group that is still held
+  // stopped, because the object that it waits for may no longer be declared.
+  const isIncomplete = hasUnfinishedMark(primitive) || (group === undefined && hasStagedMark(primitive));
+  return { meta: readAttributes(primitive.meta, meta), ...(isIncomplete && { incomplete: true }) };
 }

@@ -22,12 +22,12 @@ export function assertIdUnused(cib: Cib, id: string): void {
  * @param differences one line of text for each difference; empty if the object matches
  * @throws PacemakerError (conflict) that lists the differences, if there are any
  */
-export function assertNoDifferences(id: string, differences: readonly string[]): void {
+export function assertNoDifferences(id: string, differences: readonly string[], mayUpdate = true): void {
   if (differences.length === 0) return;
   throw refusedChange(
     `${id} exists in the cluster and differs from what is declared:\n` +
       differences.map((line) => `- ${line}`).join("\n") +
-      `\nDeclare what the cluster has, choose another resourceId, or set adopt to "update" to adopt and change it.`,
+      `\nDeclare what the cluster has, ${mayUpdate ? `choose another resourceId, or set adopt to "update" to adopt and change it` : "or choose another resourceId"}.`,
   );
 }
 

@@ -2,11 +2,11 @@
 import type { CheckResult } from "@pulumi/pulumi/provider";
 import { unknownValue, unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
 import type { Connection } from "../common/connection";
-import type { Properties } from "../manifest/inputs";
+import { isProperties, type Properties } from "../manifest/inputs";
 import { connectionSecrets } from "../sdk/connection";
 import { markSecrets } from "../sdk/secrets";
 import { jumpHostRefusal } from "../lifecycle/jumpHosts";
-import { isObject, omitNullsDeep, wrapSecret } from "./secrets";
+import { omitNullsDeep, wrapSecret } from "./secrets";
 import type { PluginConfig } from "./service";
 
 export const isProviderUrn = (urn: string): boolean => /[:$]pulumi:providers:pacemaker::/.test(urn);
@@ -58,7 +58,7 @@ function parseIfJson(value: unknown): unknown {
 function parseConnection(json: string): Connection | undefined {
   try {
     const value = omitNullsDeep(JSON.parse(json));
-    return isObject(value) ? (sortKeys(toCamelCaseKeys(value)) as Connection) : undefined;
+    return isProperties(value) ? (sortKeys(toCamelCaseKeys(value)) as Connection) : undefined;
   } catch {
     return undefined;
   }
@@ -71,7 +71,7 @@ function toCamelCaseKeys(connection: Properties): Properties {
   return Object.fromEntries(
     Object.entries(connection).map(([name, value]) => [
       name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase()),
-      name === "proxy" && isObject(value) ? toCamelCaseKeys(value) : value,
+      name === "proxy" && isProperties(value) ? toCamelCaseKeys(value) : value,
     ]),
   );
 }
@@ -81,7 +81,7 @@ function toCamelCaseKeys(connection: Properties): Properties {
  * would count as a different connection.
  */
 function sortKeys(value: unknown): unknown {
-  if (!isObject(value)) return value;
+  if (!isProperties(value)) return value;
   const names = Object.keys(value).sort();
   return Object.fromEntries(names.map((name) => [name, sortKeys(value[name])]));
 }

@@ -4,7 +4,7 @@
  */
 import { convertObjects } from "../adopt";
 import { isDeclaration, type Declaration, type ConvertedObject } from "../adopt/declaration";
-import type { Properties } from "../manifest/inputs";
+import { isProperties, type Properties } from "../manifest/inputs";
 import { isSecretInput } from "../model/secrets";
 import { selectableNames } from "../adopt/select";
 import { omit } from "../adopt/spelling";
@@ -12,7 +12,7 @@ import { observeShared, type ClusterReader } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { classNameToTypeName, typeNameToClassName, resourceTypeFor } from "./typeTokens";
-import { isObject, wrapSecret } from "./secrets";
+import { wrapSecret } from "./secrets";
 
 /**
  * Returns the state of a resource that declares the CIB object exactly as it is.
@@ -82,7 +82,7 @@ function formatNotFound(
  */
 export function markLikelySecrets(value: unknown, name = "", parentName?: string): unknown {
   if (Array.isArray(value)) return value.map((item) => markLikelySecrets(item, name, parentName));
-  if (isObject(value))
+  if (isProperties(value))
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, markLikelySecrets(item, key, name)]));
   return isSecretInput(name, value, parentName) ? wrapSecret(value) : value;
 }

@@ -4,9 +4,9 @@
  */
 import { isRpcSecret, unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
 import { holdsUnknown } from "../lifecycle/schema";
-import type { Properties } from "../manifest/inputs";
+import { isProperties, type Properties } from "../manifest/inputs";
 import { classNameToTypeName } from "./typeTokens";
-import { isObject, wrapSecret } from "./secrets";
+import { wrapSecret } from "./secrets";
 import { resourceTypes } from "../resources/registry";
 
 /** Whether resources of a type, such as "Primitive", have the input `monitors`. */
@@ -17,14 +17,15 @@ export function takesMonitors(className: string): boolean {
 
 /** Whether `operations.monitor` is a list, which the plugin's schema does not allow. Secrets must be unwrapped. */
 export function hasListInOperations({ operations }: Properties): boolean {
-  return isObject(operations) && Array.isArray(operations.monitor);
+  return isProperties(operations) && Array.isArray(operations.monitor);
 }
 
 /** Returns the properties with a list in `operations.monitor` moved to `monitors`. Secrets stay secret. */
 export function extractMonitorsInput(properties: Properties): Properties {
   const { operations, ...others } = properties;
   const unwrappedOperations: unknown = unwrapRpcSecret(operations);
-  if (!isObject(unwrappedOperations) || !Array.isArray(unwrapRpcSecret(unwrappedOperations.monitor))) return properties;
+  if (!isProperties(unwrappedOperations) || !Array.isArray(unwrapRpcSecret(unwrappedOperations.monitor)))
+    return properties;
   const { monitor, ...rest } = unwrappedOperations;
   const keepSecret = (value: unknown): unknown => (isRpcSecret(operations) ? wrapSecret(value) : value);
   return {

@@ -10,17 +10,13 @@ import {
   unknownValue,
   unwrapRpcSecret,
 } from "@pulumi/pulumi/runtime/rpc";
-
-type Values = Record<string, unknown>;
-
-export const isObject = (value: unknown): value is Values =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
+import { isProperties, type Properties } from "../manifest/inputs";
 
 /** Recursively removes the wrappers. A resource reference becomes the resource's id, as in a TypeScript program. */
 export function unwrapDeep(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(unwrapDeep);
   if (isRpcSecret(value)) return unwrapDeep(unwrapRpcSecret(value));
-  if (!isObject(value)) return value;
+  if (!isProperties(value)) return value;
   // The id is empty if the resource has not been created yet. A component has no id, so its URN is used.
   if (value[specialSigKey] === specialResourceSig) return value.id === "" ? unknownValue : (value.id ?? value.urn);
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, unwrapDeep(item)]));
@@ -32,7 +28,7 @@ export function unwrapDeep(value: unknown): unknown {
  */
 export function omitNullsDeep(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(omitNullsDeep);
-  if (!isObject(value)) return value;
+  if (!isProperties(value)) return value;
   return Object.fromEntries(
     Object.entries(value)
       .filter(([, item]) => item !== null)
@@ -41,7 +37,7 @@ export function omitNullsDeep(value: unknown): unknown {
 }
 
 /** Wraps a value as a secret in Pulumi's RPC format. */
-export function wrapSecret(value: unknown): Values {
+export function wrapSecret(value: unknown): Properties {
   return { [specialSigKey]: specialSecretSig, value: unwrapDeep(value) };
 }
 
@@ -51,7 +47,7 @@ export function copySecretMarks(template: unknown, value: unknown): unknown {
   if (isRpcSecret(template)) return wrapSecret(value);
   if (Array.isArray(template) && Array.isArray(value))
     return value.map((item, index) => copySecretMarks(template[index], item));
-  if (!isObject(template) || !isObject(value)) return value;
+  if (!isProperties(template) || !isProperties(value)) return value;
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, copySecretMarks(template[name], item)]));
 }
 

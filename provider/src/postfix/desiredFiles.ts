@@ -18,12 +18,8 @@ import { planTable } from "./desiredTable";
 export type MainValue =
   string | number | boolean | readonly string[] | null | { readonly perNode: Readonly<Record<string, MainValue>> };
 
-export interface MapInput {
-  readonly content: string;
+export interface MapInput extends Omit<DesiredFile, "path"> {
   readonly type?: string;
-  readonly owner: string;
-  readonly group: string;
-  readonly mode: string;
 }
 
 /** The Postfix configuration that the program declares. */

@@ -11,8 +11,7 @@ import { bannedNodes } from "../diagnosis/causes/location";
 import { indent } from "../common/reporter";
 import { queryNodes } from "../cluster/nodes/onEach";
 import { withPrintable } from "../common/toolOutput";
-
-const crmResource = "/usr/sbin/crm_resource";
+import { crmResource } from "../cluster/cleanUp";
 
 /** An OCF resource agent and the options to validate. */
 export interface AgentValidationRequest {

@@ -8,8 +8,7 @@ import { indent } from "../common/reporter";
 import { findCandidateNodes, pcsResourceSelector, warnOfUncheckedNodes } from "./agents";
 import { queryNodes } from "../cluster/nodes/onEach";
 import { quoteOutput } from "../common/toolOutput";
-
-const crmResource = "/usr/sbin/crm_resource";
+import { crmResource } from "../cluster/cleanUp";
 
 /** A resource agent and the options to check against its metadata. */
 export interface MetadataCheckRequest {

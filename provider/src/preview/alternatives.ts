@@ -111,7 +111,7 @@ export function findPlacementLeader(placement: Placement, id: string, visited: r
  */
 export function bestScoringNodes(placement: Placement, { nodes, scores }: SimulatedStatus, id: string): string[] {
   const availableNodes = nodes.filter(
-    ({ online, standby, standbyOnFail, maintenance }) => online && !standby && !standbyOnFail && !maintenance,
+    ({ online, standby, isStandbyOnFail, maintenance }) => online && !standby && !isStandbyOnFail && !maintenance,
   );
   const leaderScores = scores.get(findPlacementLeader(placement, id));
   const scoreOf = (node: string) => leaderScores?.get(node) ?? -infinityScore;

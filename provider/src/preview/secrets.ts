@@ -8,7 +8,7 @@ import { z } from "zod";
 import type { MessageLog } from "../common/reporter";
 import { touchesCluster } from "../lifecycle/changedInputs";
 import { unknownValue } from "../lifecycle/schema";
-import type { Properties } from "../manifest/inputs";
+import { isProperties, type Properties } from "../manifest/inputs";
 
 /** The text that Pulumi's preview prints in place of a secret. */
 export const secretPlaceholder = "[secret]";
@@ -25,8 +25,7 @@ type Differences = z.output<typeof differencesSchema>;
 
 const messagePrefix = "inputs that differ: ";
 
-const asObject = (value: unknown): Properties =>
-  typeof value === "object" && value !== null && !Array.isArray(value) ? (value as Properties) : {};
+const asObject = (value: unknown): Properties => (isProperties(value) ? value : {});
 
 /** Logs the names of a resource's changed inputs under its URN, for `parseChangedInputs` to read. */
 export function reportChangedInputs(

@@ -91,7 +91,7 @@ interface ChosenNode {
 }
 
 const crmMon = "/usr/sbin/crm_mon";
-const crmNode = "/usr/sbin/crm_node";
+export const crmNode = "/usr/sbin/crm_node";
 
 /** The maximum time to wait for one host before the next host is tried in parallel. */
 const maxHeadStartMs = 2500;

@@ -3,6 +3,7 @@ import { instanceShellFunctions, emptyMynetworksOption, defaultPostfixInstance }
 import { quoteArgv } from "../../common/quote";
 import { isServiceFault, type DrillKind } from "./report";
 import { scaleLimit, timeoutAdvice, type TimeoutScale } from "../../common/timeoutFactor";
+import type { DrillTarget } from "./target";
 
 const prelude = `set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
@@ -32,14 +33,7 @@ ${script}
 `;
 
 /** The node and the service that a fault is injected into. */
-interface FaultTarget extends TimeoutScale {
-  readonly node: string;
-  /** The systemd unit of the service. */
-  readonly unit?: string | undefined;
-  /** The Postfix instance, if the service is Postfix. */
-  readonly instance?: string | undefined;
-  /** The id of the service resource. */
-  readonly service?: string | undefined;
+interface FaultTarget extends TimeoutScale, Pick<DrillTarget, "node" | "unit" | "instance" | "service"> {
   /** Whether the service resource is a member of a group. */
   readonly isMember?: boolean;
   readonly healthCheck?: { readonly id: string } | undefined;

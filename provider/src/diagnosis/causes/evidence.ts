@@ -44,7 +44,7 @@ export function usableNodes({ simulated }: Evidence): string[] {
         node.online &&
         !node.pending &&
         !node.standby &&
-        !node.standbyOnFail &&
+        !node.isStandbyOnFail &&
         !node.maintenance &&
         !node.unclean &&
         !node.shutdown,

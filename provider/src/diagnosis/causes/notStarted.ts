@@ -254,7 +254,7 @@ export function diagnoseUnusableNodes({ placement, simulated }: Evidence): Diagn
       };
     if (!node.online) return [];
     if (node.maintenance) return nodeMaintenanceDiagnostic([name]);
-    if (node.standbyOnFail)
+    if (node.isStandbyOnFail)
       return {
         code: "node-standby-on-fail",
         ...subjectIs(name, "in standby after a failure (on-fail=standby)"),

@@ -1,15 +1,13 @@
 /** Removes a node that is no longer in corosync.conf from Pacemaker. */
 import { observe } from "../../cluster/cibReader";
 import type { ClusterNode } from "../../cluster/nodes/clusterNode";
-import { runClusterCommand } from "../../cluster/nodes/nodeSet";
+import { runClusterCommand, crmNode } from "../../cluster/nodes/nodeSet";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import { poll } from "../../common/poll";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import { joiningBans, removeBans } from "../../model/nodeSetup";
 import { liveSession, type LiveCluster } from "./daemons";
-
-const crmNode = "/usr/sbin/crm_node";
 
 const timeoutSeconds = 60;
 

@@ -1,8 +1,7 @@
 /** Maps the inputs of constraints to their XML attributes in the CIB. */
 import type { Constraint } from "../../model/cib";
 import type { DeclaredConstraint } from "../../plan/constraint";
-
-type Inputs = Readonly<Record<string, unknown>>;
+import type { TraitInputs } from "../../manifest/traits";
 
 interface ConstraintInputNames {
   /** By input name: the name of the XML attribute. */
@@ -55,7 +54,7 @@ export const setInputs: Readonly<Record<string, string>> = {
 
 /** Converts the inputs of a constraint to the form that the planner takes, with Pacemaker's attribute names. */
 export function declaredConstraint(kind: Constraint["kind"], given: object): DeclaredConstraint {
-  const inputs = given as Inputs;
+  const inputs = given as TraitInputs;
   const { attributes, ruleInputs: ruleInputs = [] } = constraintInputs[kind];
   const allAttributes = toXmlAttributes(inputs, attributes);
   const ruleAttributeNames = ruleInputs.map((name) => attributes[name]!);
@@ -66,7 +65,7 @@ export function declaredConstraint(kind: Constraint["kind"], given: object): Dec
   const { resourceId, rule, sets } = inputs as {
     resourceId: string;
     rule?: string;
-    sets?: readonly (Inputs & { resources: readonly string[] })[];
+    sets?: readonly (TraitInputs & { resources: readonly string[] })[];
   };
   return {
     kind,
@@ -80,7 +79,7 @@ export function declaredConstraint(kind: Constraint["kind"], given: object): Dec
 }
 
 /** Returns the inputs that are set, as strings keyed by their XML attribute names. */
-function toXmlAttributes(inputs: Inputs, attributes: Readonly<Record<string, string>>): Record<string, string> {
+function toXmlAttributes(inputs: TraitInputs, attributes: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(attributes).flatMap(([input, name]) =>
       inputs[input] === undefined ? [] : [[name, String(inputs[input])]],

@@ -7,7 +7,7 @@ import type { Part } from "../../manifest/typeFacts";
 import { namedMark } from "../../marks/owner";
 import type { Cib } from "../../model/cib";
 import { nodeNames } from "../../model/nodeNames";
-import { parseBoolean, sameText, sameValue } from "../../model/values";
+import { parseBoolean, sameText, sameValue, type Values } from "../../model/values";
 import {
   readNodeAttributes,
   nodeModesToAttributes,
@@ -54,7 +54,6 @@ const schema = inputsOf<NodeAttributesArgs>()({
 });
 
 type Inputs = z.output<typeof schema>;
-type Values = Readonly<Record<string, string>>;
 type Outputs = Partial<NodeAttributesOutputs>;
 
 const lifecycle = settingsLifecycle<Inputs, Outputs>({
