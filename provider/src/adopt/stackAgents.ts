@@ -8,8 +8,8 @@ import {
   graceInputs,
   maxGraceSeconds,
   noresetInputs,
-  noresetOrder,
   stackAgentId,
+  graceConstraints,
   type StackAgentInputs,
 } from "../model/stackAgents";
 import { findAgentObjects } from "./agentObjects";
@@ -67,13 +67,14 @@ function graceObjects(
   const id = stackAgentId(service, "grace");
   const noreset = stackAgentId(service, "noreset");
   const ids = graceConstraintIds(service);
-  const sets = [{ resources: [address, ...furtherMembers.toSorted()], sequential: false }, { resources: [id] }];
+  const parts = { grace: id, noreset: hotStandbyCloneId(noreset), address, last: isHot ? address : service };
+  const constraints = graceConstraints(parts, [address, ...furtherMembers.toSorted()]);
   return {
     [id]: graceInputs(service, { seconds, ports }),
     ...cloned(noreset, noresetInputs(service, { seconds, ports })),
-    [ids.colocation]: { resource: id, withResource: address },
-    [ids.order]: { first: isHot ? address : service, then: id },
-    [ids.noreset]: { first: hotStandbyCloneId(noreset), then: address, ...noresetOrder },
-    ...(furtherMembers.length > 0 && { [ids.members]: { kind: "Optional", sets } }),
+    [ids.colocation]: constraints.colocation,
+    [ids.order]: constraints.order,
+    [ids.noreset]: constraints.noreset,
+    ...(furtherMembers.length > 0 && { [ids.members]: constraints.members }),
   };
 }

@@ -109,7 +109,22 @@ export function graceConstraintIds(service: string): Record<"colocation" | "orde
 }
 
 /**
- * A node that leaves standby or boots can get the address in the transition that starts "noreset" there. This order
- * makes the address wait for that start, and for nothing else: the address also runs where the task does not.
+ * Returns the inputs of these constraints, for the SmtpStack that declares them and for `adopt`.
+ *
+ * @param parts `noreset` is the clone, and `last` is the one of the address and the service that starts last
+ * @param members the address and the further members. Their order applies only to a stack with further members.
  */
-export const noresetOrder = { kind: "Optional", symmetrical: false } as const;
+export function graceConstraints<Reference, List>(
+  { grace, noreset, address, last }: Record<"grace" | "noreset" | "address" | "last", Reference>,
+  members: List,
+) {
+  return {
+    colocation: { resource: grace, withResource: address },
+    order: { first: last, then: grace },
+    // A node that leaves standby or boots can get the address in the transition that starts "noreset" there. This order
+    // makes the address wait for that start, and for nothing else: the address also runs where the task does not.
+    noreset: { first: noreset, then: address, kind: "Optional" as const, symmetrical: false },
+    // A further member, such as a second address, also waits for the sessions. The task runs without it too.
+    members: { sets: [{ resources: members, sequential: false }, { resources: [grace] }], kind: "Optional" as const },
+  };
+}

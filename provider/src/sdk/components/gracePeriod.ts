@@ -2,7 +2,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isPcsDuration, parseDuration } from "../../model/duration";
 import { packageAgent } from "../../model/healthCheck";
-import { graceConstraintIds, graceInputs, maxGraceSeconds, noresetInputs, noresetOrder } from "../../model/stackAgents";
+import {
+  graceConstraintIds,
+  graceInputs,
+  maxGraceSeconds,
+  noresetInputs,
+  graceConstraints,
+} from "../../model/stackAgents";
 import { ColocationConstraint } from "../colocationConstraint";
 import { OrderConstraint } from "../orderConstraint";
 import { deriveFromReferences } from "../reference";
@@ -87,30 +93,28 @@ export function declareGracePeriod(owner: AgentOwner, { args, ids, listeningPort
     resourceId: deriveFromId(serviceId, (id) => graceConstraintIds(id)[kind]),
   });
   return (floatingIp, service) => {
-    const first = lastToStart(standby, floatingIp, service);
-    const constraints = [
-      new ColocationConstraint(
-        `${grace.name}-colocation`,
-        { ...common("colocation"), resource, withResource: floatingIp },
-        { parent },
-      ),
-      new OrderConstraint(`${grace.name}-order`, { ...common("order"), first, then: resource }, { parent }),
-      new OrderConstraint(
-        `${noreset.name}-order`,
-        { ...common("noreset"), first: clone, then: floatingIp, ...noresetOrder },
-        { parent },
-      ),
-    ];
-    if (members === undefined) return constraints;
-    // A further member, such as a second address, also waits for the sessions. The task runs without it too.
     const resources = deriveFromReferences(
       { address: floatingIp.resourceId, others: members },
       ({ address, others = [] }) => [address, ...others.map((one) => (typeof one === "string" ? one : one.id)).sort()],
     );
-    const sets = [{ resources, sequential: false }, { resources: [resource] }];
+    const parts = {
+      grace: resource,
+      noreset: clone,
+      address: floatingIp,
+      last: lastToStart(standby, floatingIp, service),
+    };
+    const inputs = graceConstraints<(typeof parts)[keyof typeof parts], typeof resources>(parts, resources);
+    const order = (resourceName: string, kind: "order" | "noreset" | "members"): OrderConstraint =>
+      new OrderConstraint(resourceName, { ...common(kind), ...inputs[kind] }, { parent });
     return [
-      ...constraints,
-      new OrderConstraint(`${grace.name}-members`, { ...common("members"), sets, kind: "Optional" }, { parent }),
+      new ColocationConstraint(
+        `${grace.name}-colocation`,
+        { ...common("colocation"), ...inputs.colocation },
+        { parent },
+      ),
+      order(`${grace.name}-order`, "order"),
+      order(`${noreset.name}-order`, "noreset"),
+      ...(members === undefined ? [] : [order(`${grace.name}-members`, "members")]),
     ];
   };
 }
