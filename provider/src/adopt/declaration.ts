@@ -31,3 +31,7 @@ export type ConvertedObject = Declaration | Undeclared;
 export function isDeclaration(converted: ConvertedObject): converted is Declaration {
   return "kind" in converted;
 }
+
+export function withInputs<Target extends { readonly inputs: object }>(target: Target, inputs: object): Target {
+  return { ...target, inputs: { ...target.inputs, ...inputs } };
+}

@@ -15,7 +15,7 @@ import { desiredNetworkConstraints, withNetworkMembers } from "../model/networkM
 import { primitiveUtilization } from "../plan/primitive";
 import { hotStandbyMeta } from "../postfix/hotStandby";
 import { postfixInstanceOfUnit } from "../postfix/instance";
-import type { ConvertedObject } from "./declaration";
+import { withInputs, type ConvertedObject } from "./declaration";
 import { fitDeclaration } from "./fit";
 import type { AgentActions } from "./operations";
 import { describeUndeclaredParts } from "./parts";
@@ -129,8 +129,3 @@ export function asRequiredService(
     defaultMetaNames.every((name) => name in meta);
   return matches ? { ...withInputs(candidate, { meta }), left: [...candidate.left, ...clone.left] } : undefined;
 }
-
-const withInputs = (candidate: Candidate, inputs: object): Candidate => ({
-  ...candidate,
-  inputs: { ...candidate.inputs, ...inputs },
-});

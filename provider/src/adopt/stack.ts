@@ -5,7 +5,7 @@ import { networkAgents } from "../model/networkMembers";
 import { networkMembersIn, stackAgentId } from "../model/stackAgents";
 import { hotStandbyMeta } from "../postfix/hotStandby";
 import { defaultMonitorInterval } from "../resources/commonSchema";
-import type { Declaration, Inputs } from "./declaration";
+import { withInputs, type Declaration, type Inputs } from "./declaration";
 import { asHealthCheck, checkedServiceId, isHealthCheckDeclaration, type AdoptedHealthCheck } from "./healthCheck";
 import { toRequiresEntry, trailingServices } from "./requiredServices";
 import { asStackAgents, type AdoptedAgents } from "./stackAgents";
@@ -58,11 +58,6 @@ export function createSmtpStackAdjuster(
     return adjusted?.kind === declaration.kind ? adjusted : declaration;
   };
 }
-
-const withInputs = (declaration: Declaration, inputs: Inputs): Declaration => ({
-  ...declaration,
-  inputs: { ...declaration.inputs, ...inputs },
-});
 
 const requiresInput = (required: readonly Declaration[]): Inputs =>
   required.length > 0 ? { requires: required.map(({ id }) => id) } : {};

@@ -1,5 +1,4 @@
 /** Plans the creation and update of a resource group: its members, their order and its meta attributes. */
-import { PacemakerError } from "../common/errors";
 import type { Cib, Group } from "../model/cib";
 import { movingMark, stagedMark } from "../model/markNames";
 import { cloneOrBundleProblem } from "../model/unsupported";
@@ -9,6 +8,7 @@ import { addToGroup, removeFromGroup, setMeta, type PcsCommand } from "../pcs/co
 import { finishMoveCommands, hasStagedMark } from "../marks/staged";
 import { diffAttributes } from "./primitive";
 import { releaseJoined } from "./requiredServices";
+import { assertNoProblems } from "./refusals";
 
 /** A group as a program declares it. */
 export interface DeclaredGroup {
@@ -147,11 +147,7 @@ function assertNoGroupConflict(
         ]
       : []),
   ];
-  if (problems.length > 0)
-    throw new PacemakerError(
-      "conflict",
-      `${id} cannot be configured as declared:\n${problems.map((line) => `- ${line}`).join("\n")}\nNothing was changed.`,
-    );
+  assertNoProblems(`${id} cannot be configured as declared`, problems);
 }
 
 /**

@@ -3,7 +3,7 @@
  * on a node where it is healthy. Switching between a group (cold standby) and hot standby does not stop the active
  * service.
  */
-import { PacemakerError } from "../common/errors";
+import { refusedChange } from "../common/errors";
 import type { Cib, Clone, Constraint, Group } from "../model/cib";
 import { holdsWaitingFor, removeHolds } from "../marks/holds";
 import {
@@ -37,6 +37,7 @@ import {
   releaseJoined,
   releaseSurplusBans,
 } from "./requiredServices";
+import { assertNoProblems } from "./refusals";
 
 /** The previous declaration of a group. It determines which members and meta attributes an update may remove. */
 export type PreviousGroup = Pick<
@@ -269,10 +270,9 @@ function assertNotDisabled(
   change = "change its standby mode",
 ): void {
   if (resource && isDisabled(resource))
-    throw new PacemakerError(
-      "conflict",
+    throw refusedChange(
       `${id} cannot ${change}: ${resource.id} was disabled by an operator (target-role=Stopped), and the change would ` +
-        `remove that setting. Run "pcs resource enable ${resource.id}" to enable it, then run this again. Nothing was changed.`,
+        `remove that setting. Run "pcs resource enable ${resource.id}" to enable it, then run this again.`,
     );
 }
 
@@ -349,11 +349,7 @@ function assertHotStandbyPossible(
         )
       : []),
   ];
-  if (problems.length > 0)
-    throw new PacemakerError(
-      "conflict",
-      `${id} cannot run in hot standby:\n${problems.map((line) => `- ${line}`).join("\n")}\nNothing was changed.`,
-    );
+  assertNoProblems(`${id} cannot run in hot standby`, problems);
 }
 
 const floatingIpAgent = "ocf:heartbeat:IPaddr2";

@@ -11,11 +11,11 @@ import type { GroupMember } from "../lint/servers/owners";
 import { mainParametersForNode, type DeclaredPostfix } from "../postfix/desiredFiles";
 import { postfixConfigFolder } from "../postfix/instance";
 import { joinServiceFields } from "../postfix/masterCf";
-import type { PostfixSetup } from "../postfix/sync";
 import type { CheckedResource } from "../lifecycle/checkedResources";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Deployment } from "../lifecycle/deployment";
 import { observeForLint } from "./lintFindings";
+import type { PostfixTexts } from "../lint/servers/uses";
 
 const isGroup = ({ type }: CheckedResource): boolean => type.traits.container === "group";
 const isConfiguration = ({ type }: CheckedResource): boolean => type.configuredPostfix !== undefined;
@@ -45,13 +45,9 @@ export async function reportMembersAfterPostfix(deployment: Deployment, checked:
       // An update without changes must not contact the cluster.
       const hasChanges = [group, ...parts, ...configurations].some(({ outcome }) => outcome && outcome.verb !== "same");
       if (!hasChanges && !pulumi.isPreviewCommand()) continue;
-      const { node, snapshot } = await readCurrentPostfix(session, id, instance);
-      const settings = configurations.reduce<Settings>(
-        (current, configuration) => withDeclared(current, configuration, node),
-        snapshot?.setup ?? { main: {}, master: {} },
-      );
+      const { node, settings, listeners } = await readPlannedPostfix(session, id, instance, configurations);
       const uses = node === "" ? [] : await findServerUses(session, node, settings).catch(() => []);
-      for (const problem of findLateServers(members, id, uses, snapshot?.listeners))
+      for (const problem of findLateServers(members, id, uses, listeners))
         if (session.reporter.isFirst("finding", afterPostfixRule, problem.object))
           session.reporter.finding({ name: afterPostfixRule, ...problem });
     }
@@ -72,22 +68,23 @@ export function configures({ type, inputs }: CheckedResource, instance: string):
   return configured !== undefined && postfixConfigFolder(configured) === postfixConfigFolder(instance);
 }
 
-/** Reads Postfix on the node that runs it, or on any node. Other checks report a node that cannot be read. */
-export async function readCurrentPostfix(
+/** Reads Postfix on its node, or on any, and adds what is declared. Other checks report a node that cannot be read. */
+export async function readPlannedPostfix(
   session: ClusterSession,
   service: string,
   instance: string,
-): Promise<{ node: string; snapshot?: PostfixSnapshot | undefined }> {
+  configurations: readonly CheckedResource[],
+): Promise<{ node: string; settings: PostfixTexts; listeners: PostfixSnapshot["listeners"] }> {
   const observation = await observeForLint(session);
-  if (!observation) return { node: "" };
-  const node = observation.status.resources.get(service)?.nodes[0] ?? observation.clusterNode.node;
-  return { node, snapshot: await inspectPostfix(session, node, instance).catch(() => undefined) };
+  const node = observation?.status.resources.get(service)?.nodes[0] ?? observation?.clusterNode.node ?? "";
+  const snapshot = observation && (await inspectPostfix(session, node, instance).catch(() => undefined));
+  const present: PostfixTexts = snapshot?.setup ?? { main: {}, master: {} };
+  const settings = configurations.reduce((current, one) => withDeclared(current, one, node), present);
+  return { node, settings, listeners: snapshot?.listeners };
 }
 
-export type Settings = Pick<PostfixSetup, "main" | "master">;
-
 /** Returns a node's settings as they are after the rollout. A value that is not known for the node counts as unset. */
-export function withDeclared(current: Settings, { name, inputs }: CheckedResource, node: string): Settings {
+function withDeclared(current: PostfixTexts, { name, inputs }: CheckedResource, node: string): PostfixTexts {
   const { main = {}, master = {} } = inputs as Partial<DeclaredPostfix>;
   return {
     main: overlay(current.main, main, (value) =>

@@ -10,7 +10,7 @@ import { findTiedIds } from "../postfix/drainTies";
 import { postfixInstanceOfUnit } from "../postfix/instance";
 import { defaultQueueDirectory, mountDirectoryOf } from "../postfix/spool/locate";
 import type { ClusterSession } from "../session/clusterSession";
-import { configures, readCurrentPostfix, withDeclared, type Settings } from "./afterPostfix";
+import { configures, readPlannedPostfix } from "./afterPostfix";
 import { observeForLint } from "./lintFindings";
 
 type Resource = Pick<Primitive, "id" | "agent" | "options">;
@@ -32,13 +32,8 @@ export async function warnOfDrainLimits(session: ClusterSession, program: readon
     const service = options.service ?? "";
     const instance = postfixInstanceOfUnit(resources.get(service)?.agent.replace(/^systemd:/, "") ?? "");
     if (instance === undefined) continue;
-    const { node, snapshot } = await readCurrentPostfix(session, service, instance);
-    const settings = program
-      .filter((one) => configures(one, instance))
-      .reduce<Settings>(
-        (current, one) => withDeclared(current, one, node),
-        snapshot?.setup ?? { main: {}, master: {} },
-      );
+    const configurations = program.filter((one) => configures(one, instance));
+    const { settings } = await readPlannedPostfix(session, service, instance, configurations);
     const queue = settings.main.queue_directory ?? defaultQueueDirectory(instance);
     const tied = [...findTiedIds(cib, service, declaredTies(program))]
       .sort()

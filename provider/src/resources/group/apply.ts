@@ -12,7 +12,7 @@ import { assertNotUsedByPostfix } from "../../operations/usedByPostfix";
 import { withSurplusInstancesStopped } from "../../operations/surplusInstances";
 import { findActiveNode } from "../../await/activeNode";
 import { transact } from "../../cluster/transaction/transact";
-import { PacemakerError } from "../../common/errors";
+import { PacemakerError, refusedChange } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import { groupedMembers } from "../../model/hotStandby";
 import { holdsWaitingForGroup, removeHolds } from "../../marks/holds";
@@ -229,20 +229,18 @@ function waitForMembers(
       const missing = members.filter((member) => !primitives.has(member) || removed.isDeleting(member));
       const deleted = missing.filter((member) => previous.includes(member) && !willReturn(member));
       if (deleted.length > 0)
-        throw new PacemakerError(
-          "conflict",
+        throw refusedChange(
           `${resourceId}: ${deleted.join(", ")} was deleted by someone else. Run "pulumi up --refresh" to recreate ` +
-            `it and start it at its position in the group. Nothing was changed.`,
+            `it and start it at its position in the group.`,
         );
       return missing;
     },
     (missing) =>
-      new PacemakerError(
-        "conflict",
+      refusedChange(
         `${resourceId}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds(session)} s to create the ` +
           `group. Pass the members as the resources' own outputs (members: [address.resourceId, ...]), so ` +
           `that they are created first. If an earlier run created the member, someone else has deleted it: run "pulumi up ` +
-          `--refresh" to recreate it. Nothing was changed.`,
+          `--refresh" to recreate it.`,
       ),
   );
 }

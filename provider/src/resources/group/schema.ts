@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { ResourceGroupArgs, ResourceGroupOutputs } from "../../sdk/resourceGroup";
 import { maxDisruptionSchema, resourceSchema } from "../commonSchema";
 import { inputsOf } from "../../lifecycle/define";
-import { checkOwnId, id, port, standby, strandedMail, survives } from "../../lifecycle/schema";
+import { checkOwnId, id, port, standby, strandedMail, survives, rejectInput } from "../../lifecycle/schema";
 
 export const schema = inputsOf<ResourceGroupArgs>()({
   members: z
@@ -12,11 +12,7 @@ export const schema = inputsOf<ResourceGroupArgs>()({
     .superRefine((members, context) => {
       for (const [index, member] of members.entries())
         if (members.indexOf(member) < index)
-          context.addIssue({
-            code: "custom",
-            path: [index],
-            message: `is "${member}", which is already a member: name each member once`,
-          });
+          rejectInput(context, [index], `is "${member}", which is already a member: name each member once`);
     }),
   requires: z.array(id).optional(),
   everyNode: z.array(id).optional(),
@@ -31,23 +27,19 @@ export const schema = inputsOf<ResourceGroupArgs>()({
   .superRefine(checkOwnId)
   .superRefine(({ members, requires = [], everyNode = [], networkMembers = [] }, context) => {
     if (networkMembers.some((member) => !members.slice(0, -1).includes(member) || requires.includes(member)))
-      context.addIssue({
-        code: "custom",
-        path: ["networkMembers"],
-        message: `must list members of the group, and cannot name the last member or an entry of requires`,
-      });
+      rejectInput(
+        context,
+        ["networkMembers"],
+        `must list members of the group, and cannot name the last member or an entry of requires`,
+      );
     if (requires.join() !== members.filter((member) => requires.includes(member)).join())
-      context.addIssue({
-        code: "custom",
-        path: ["requires"],
-        message: `must list members of the group, each once and in the order of members`,
-      });
+      rejectInput(context, ["requires"], `must list members of the group, each once and in the order of members`);
     if (everyNode.some((member, index) => member !== requires[index] || member === members.at(-1)))
-      context.addIssue({
-        code: "custom",
-        path: ["everyNode"],
-        message: `must list the first entries of requires, in the same order, and cannot name the last member`,
-      });
+      rejectInput(
+        context,
+        ["everyNode"],
+        `must list the first entries of requires, in the same order, and cannot name the last member`,
+      );
   });
 
 export type Inputs = z.output<typeof schema>;

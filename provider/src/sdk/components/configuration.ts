@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { findDeclaredHotStandbyProblems } from "../../postfix/hotStandby";
 import { PostfixConfiguration, type PostfixArgs } from "../postfixConfiguration";
-import { withoutStackTrace } from "./errorWithoutStack";
+import { inputError } from "./errorWithoutStack";
 import type { StackContext } from "./stackContext";
 import { hotStandbyInputs, type RequiredServices } from "./stackInputs";
 import type { SmtpStackArgs } from "./stackArgs";
@@ -47,10 +47,8 @@ function validatedMainParameters(
       const reasons =
         standbyKind === "hot" ? findDeclaredHotStandbyProblems(parameters ?? {}, services ?? {}, address) : [];
       if (reasons.length > 0)
-        throw withoutStackTrace(
-          new pulumi.RunError(
-            `${name}: postfix: Postfix cannot run as a hot standby: ${reasons.join("; ")}. Alternatively, set standby to "cold".`,
-          ),
+        throw inputError(
+          `${name}: postfix: Postfix cannot run as a hot standby: ${reasons.join("; ")}. Alternatively, set standby to "cold".`,
         );
       return parameters;
     });

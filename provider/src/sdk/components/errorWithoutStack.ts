@@ -1,4 +1,4 @@
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 
 /**
  * Removes the stack trace from an error that is thrown inside `apply`. Pulumi inspects such an error with colours, and
@@ -9,3 +9,5 @@ export function withoutStackTrace(error: pulumi.RunError): pulumi.RunError {
   error.stack = error.message;
   return error;
 }
+
+export const inputError = (message: string): Error => withoutStackTrace(new pulumi.RunError(message));

@@ -21,7 +21,7 @@ import {
   type BindAgents,
 } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
-import { withoutStackTrace } from "./errorWithoutStack";
+import { inputError } from "./errorWithoutStack";
 import type { StackContext } from "./stackContext";
 
 /**
@@ -32,10 +32,8 @@ import type { StackContext } from "./stackContext";
 export function parseGracePeriod(name: string, given: unknown): number {
   const seconds = typeof given === "string" && isPcsDuration(given) ? parseDuration(given)! / 1000 : NaN;
   if (Number.isInteger(seconds) && seconds >= 1 && seconds <= maxGraceSeconds) return seconds;
-  throw withoutStackTrace(
-    new pulumi.RunError(
-      `${name}: gracePeriod is ${JSON.stringify(given)}, but must be a time in whole seconds from "1s" to "2min", or be left out.`,
-    ),
+  throw inputError(
+    `${name}: gracePeriod is ${JSON.stringify(given)}, but must be a time in whole seconds from "1s" to "2min", or be left out.`,
   );
 }
 
@@ -70,8 +68,7 @@ export function declareGracePeriod(owner: AgentOwner, { args, ids, listeningPort
   const grace = identifyTask(owner, serviceId, "grace");
   const noreset = identifyTask(owner, serviceId, "noreset");
   const settings = pulumi.all([gracePeriod, listeningPorts]).apply(([period, resolved]) => {
-    if (resolved.length === 0)
-      throw withoutStackTrace(new pulumi.RunError(`${name}: gracePeriod needs at least one port in listeningPorts.`));
+    if (resolved.length === 0) throw inputError(`${name}: gracePeriod needs at least one port in listeningPorts.`);
     const seconds = parseGracePeriod(name, period);
     warnOfLongPeriod(owner, seconds);
     return { seconds, ports: resolved };

@@ -13,7 +13,7 @@ import type { FloatingIp } from "../floatingIp";
 import { LocationConstraint } from "../locationConstraint";
 import { declareClonedAgent, identifyAgent, lastToStart, type AgentOwner, type BindAgents } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
-import { withoutStackTrace } from "./errorWithoutStack";
+import { inputError } from "./errorWithoutStack";
 import { smtpPort, type StackContext } from "./stackContext";
 import type { HealthCheckArgs } from "./stackArgs";
 
@@ -45,23 +45,17 @@ export function validateHealthCheck(name: string, given: unknown): void {
   const isPending = (value: unknown): boolean => pulumi.Output.isInstance(value) || value instanceof Promise;
   const isObject = typeof given === "object" && !Array.isArray(given);
   if (!isObject || given === null || isPending(given))
-    throw withoutStackTrace(
-      new pulumi.RunError(
-        `${name}: healthCheck must be a plain object, such as {}, or be left out. Its fields may be Outputs.`,
-      ),
+    throw inputError(
+      `${name}: healthCheck must be a plain object, such as {}, or be left out. Its fields may be Outputs.`,
     );
   for (const [field, value] of Object.entries(given)) {
     if (!Object.hasOwn(fieldRules, field))
-      throw withoutStackTrace(
-        new pulumi.RunError(
-          `${name}: healthCheck has no field ${field}. Its fields are ${Object.keys(fieldRules).join(", ")}.`,
-        ),
+      throw inputError(
+        `${name}: healthCheck has no field ${field}. Its fields are ${Object.keys(fieldRules).join(", ")}.`,
       );
     const [expected, isValid] = fieldRules[field]!;
     if (value !== undefined && !isPending(value) && !isValid(value))
-      throw withoutStackTrace(
-        new pulumi.RunError(`${name}: healthCheck.${field} is ${JSON.stringify(value)}, but must be ${expected}.`),
-      );
+      throw inputError(`${name}: healthCheck.${field} is ${JSON.stringify(value)}, but must be ${expected}.`);
   }
 }
 
@@ -72,11 +66,9 @@ export function validateHealthCheck(name: string, given: unknown): void {
 function assertStopTimeoutIsLongEnough(name: string, stop: string | undefined): void {
   const minStopTimeoutMs = 10_000;
   if ((parseDuration(String(stop)) ?? minStopTimeoutMs) < minStopTimeoutMs)
-    throw withoutStackTrace(
-      new pulumi.RunError(
-        `${name}: timeouts.stop is ${JSON.stringify(stop)}, but must be at least "10s" with healthCheck. ` +
-          `A hung Postfix takes more than 5 s to stop, and Pacemaker fences a node on which a stop times out.`,
-      ),
+    throw inputError(
+      `${name}: timeouts.stop is ${JSON.stringify(stop)}, but must be at least "10s" with healthCheck. ` +
+        `A hung Postfix takes more than 5 s to stop, and Pacemaker fences a node on which a stop times out.`,
     );
 }
 

@@ -1,7 +1,7 @@
 /** Puts the members of an SmtpStack's group in order. */
 import * as pulumi from "@pulumi/pulumi";
 import { deriveFromReferences } from "../reference";
-import { withoutStackTrace } from "./errorWithoutStack";
+import { inputError } from "./errorWithoutStack";
 import type { SmtpStackArgs, SmtpStackMember } from "./stackArgs";
 
 type Members = readonly pulumi.Unwrap<SmtpStackMember>[] | undefined;
@@ -39,19 +39,15 @@ export function orderMembers(
     const members = withPlaces(declaredMembers);
     const misplaced = members.find(({ place }) => !places.includes(place));
     if (misplaced)
-      throw withoutStackTrace(
-        new pulumi.RunError(
-          `${name}: members: the place of ${misplaced.id} is ${JSON.stringify(misplaced.place)}, but must be "beforeAddress", "afterAddress", "before" or "after", or left out.`,
-        ),
+      throw inputError(
+        `${name}: members: the place of ${misplaced.id} is ${JSON.stringify(misplaced.place)}, but must be "beforeAddress", "afterAddress", "before" or "after", or left out.`,
       );
     const memberAfterPostfix = members.find(({ place }) => place === "after");
     if (standbyKind === "hot" && memberAfterPostfix)
-      throw withoutStackTrace(
-        new pulumi.RunError(
-          `${name}: members: ${memberAfterPostfix.id} would start after Postfix, but with standby "hot" Postfix runs on every node and ` +
-            `${memberAfterPostfix.id} does not. Additional addresses can be members with place "before", an agent for the network with "beforeAddress" or "afterAddress", ` +
-            `and a service that Postfix needs belongs in "requires"; for any other resource, set standby to "cold".`,
-        ),
+      throw inputError(
+        `${name}: members: ${memberAfterPostfix.id} would start after Postfix, but with standby "hot" Postfix runs on every node and ` +
+          `${memberAfterPostfix.id} does not. Additional addresses can be members with place "before", an agent for the network with "beforeAddress" or "afterAddress", ` +
+          `and a service that Postfix needs belongs in "requires"; for any other resource, set standby to "cold".`,
       );
     return [
       ...leadingIds.slice(0, -1),

@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { requiredServiceSuffix } from "../../model/requiredServiceId";
 import { hotStandbyMeta } from "../../postfix/hotStandby";
 import { SystemdResource, type SystemdResourceArgs } from "../systemdResource";
-import { withoutStackTrace } from "./errorWithoutStack";
+import { inputError } from "./errorWithoutStack";
 import type { StackContext } from "./stackContext";
 import { requiredServiceDefaults, type RequiredServices } from "./stackInputs";
 import type { RequiredServiceArgs } from "./stackArgs";
@@ -25,7 +25,7 @@ const fields: readonly string[] = [
  * @throws RunError that names the invalid entry.
  */
 export function parseRequires(name: string, given: unknown = [], hasSpool = false): RequiredServiceArgs[] {
-  const invalid = (problem: string): Error => withoutStackTrace(new pulumi.RunError(`${name}: requires${problem}.`));
+  const invalid = (problem: string): Error => inputError(`${name}: requires${problem}.`);
   if (!Array.isArray(given)) throw invalid(` must be a plain list, such as ["opendkim"], or be left out`);
   const suffixes: string[] = [];
   const entries = given.map((item: unknown, index) => {

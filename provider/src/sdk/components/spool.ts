@@ -5,7 +5,7 @@ import { defaultQueueDirectory, filesystemAgent, withoutTrailingSlash } from "..
 import { spoolNodeFiles } from "../../postfix/spool/nodeFiles";
 import { Primitive } from "../primitive";
 import { SynchronizedFiles } from "../synchronizedFiles";
-import { withoutStackTrace } from "./errorWithoutStack";
+import { inputError } from "./errorWithoutStack";
 import { longerTimeouts, mountTimeouts } from "./longerTimeouts";
 import { declareReplication, replicatedMount } from "./replicatedSpool";
 import type { StackContext } from "./stackContext";
@@ -21,8 +21,7 @@ export const spoolFields: readonly string[] = [
   "directory",
 ] satisfies (keyof SpoolArgs)[];
 
-const refusal = (name: string, problem: string): Error =>
-  withoutStackTrace(new pulumi.RunError(`${name}: spool${problem}.`));
+const refusal = (name: string, problem: string): Error => inputError(`${name}: spool${problem}.`);
 
 const isPending = (value: unknown): boolean => pulumi.Output.isInstance(value) || value instanceof Promise;
 
