@@ -1,6 +1,5 @@
 /** Builds the comment at the top of an adopted program, with the commands that configure its Pulumi stack. */
-import type { Connection } from "../common/connection";
-import { portOf, userOf } from "../common/connection";
+import { portOf, userOf, type Connection } from "../common/connection";
 import { endpointOf } from "../ssh/endpoint";
 import { quoteArgv } from "../common/quote";
 import type { ConfigSecret } from "./program";

@@ -1,6 +1,6 @@
 /** The operations that all agents of this package have. */
 
-type Values = Record<string, string | number | boolean>;
+export type Values = Record<string, string | number | boolean>;
 
 export type AgentOperations = { monitor: [recurring: Values, probe: Values]; start: Values; stop: Values };
 

@@ -1,5 +1,5 @@
 /** The objects in the CIB that make up `gracePeriod` and `autoDrain` of an SmtpStack. */
-import { agentOperations, type AgentOperations } from "./agentOperations";
+import { agentOperations, type AgentOperations, type Values } from "./agentOperations";
 import type { Cib, Primitive } from "./cib";
 import { isPackageAgent, packageAgent } from "./healthCheck";
 
@@ -32,8 +32,6 @@ export interface GraceSettings {
   readonly seconds: number;
   readonly ports: readonly number[];
 }
-
-type Values = Record<string, string | number | boolean>;
 
 /** The inputs of a task's Primitive. */
 export interface StackAgentInputs {

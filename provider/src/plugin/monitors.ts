@@ -6,7 +6,7 @@ import { isRpcSecret, unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
 import { holdsUnknown } from "../lifecycle/schema";
 import { isProperties, type Properties } from "../manifest/inputs";
 import { classNameToTypeName } from "./typeTokens";
-import { wrapSecret } from "./secrets";
+import { wrapSecret, findSecretWrappers } from "./secrets";
 import { resourceTypes } from "../resources/registry";
 
 /** Whether resources of a type, such as "Primitive", have the input `monitors`. */
@@ -56,10 +56,7 @@ export function secretTemplate(given: Properties, result: Properties): Propertie
   const { monitors } = template;
   const isShifted =
     Array.isArray(monitors) && Array.isArray(result.monitors) && monitors.length !== result.monitors.length;
-  return isShifted && containsSecret(monitors) ? { ...template, monitors: wrapSecret(monitors) } : template;
-}
-
-function containsSecret(value: unknown): boolean {
-  if (typeof value !== "object" || value === null) return false;
-  return isRpcSecret(value) || Object.values(value).some(containsSecret);
+  return isShifted && findSecretWrappers(monitors).length > 0
+    ? { ...template, monitors: wrapSecret(monitors) }
+    : template;
 }

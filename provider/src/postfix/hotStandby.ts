@@ -57,8 +57,6 @@ export function parsePostconfOutput(text: string): Map<string, string> {
  */
 export function findHotStandbyProblems({ parameters, services, expandedNames }: PostfixSettings, ip: string): string[] {
   const interfaces = splitList(parameters.get("inet_interfaces") ?? "all");
-  const protocols = splitList(parameters.get("inet_protocols") ?? "all");
-  const requiredProtocol = isIPv6(ip) ? "ipv6" : "ipv4";
   return [
     ...(interfaces.includes("all")
       ? []
@@ -67,9 +65,7 @@ export function findHotStandbyProblems({ parameters, services, expandedNames }: 
             ? `inet_interfaces contains ${ip}, so on a node without that address Postfix cannot bind to it and does not start: set inet_interfaces = all`
             : `inet_interfaces is "${interfaces.join(" ")}", so Postfix would not listen at ${ip} when that address moves to the node: set inet_interfaces = all`,
         ]),
-    ...(protocols.includes("all") || protocols.includes(requiredProtocol)
-      ? []
-      : [formatProtocolProblem(protocols, ip)]),
+    ...findProtocolProblems(parameters, ip),
     ...sourceParameters
       .filter((name) => matchesAddress(parameters.get(name) ?? "", ip))
       .map(
@@ -132,8 +128,6 @@ export function findListeningProblems(
   ip: string,
 ): { readonly parameter: string; readonly text: string }[] {
   const interfaces = splitList(parameters.get("inet_interfaces") ?? "all");
-  const protocols = splitList(parameters.get("inet_protocols") ?? "all");
-  const requiredProtocol = isIPv6(ip) ? "ipv6" : "ipv4";
   // Only the node can resolve a host name, so assume that any host name may resolve to the address.
   const mayListen = interfaces.some((entry) => entry === "all" || isHostName(entry) || matchesAddress(entry, ip));
   const isBound = findSettingsBoundTo({ parameters, services }, ip).length > 0;
@@ -146,9 +140,7 @@ export function findListeningProblems(
             text: `inet_interfaces is "${interfaces.join(" ")}", which does not include ${ip}: set it to all, or add the address`,
           },
         ]),
-    ...(protocols.includes("all") || protocols.includes(requiredProtocol)
-      ? []
-      : [{ parameter: "inet_protocols", text: formatProtocolProblem(protocols, ip) }]),
+    ...findProtocolProblems(parameters, ip).map((text) => ({ parameter: "inet_protocols", text })),
   ];
 }
 
@@ -186,8 +178,11 @@ export const addressChangeAdvice =
   `Change it in three steps, each with its own "pulumi up": remove the address from the Postfix configuration (inet_interfaces = all), change the ` +
   `address, then add the new one to the configuration. Nothing was changed.`;
 
-const formatProtocolProblem = (protocols: readonly string[], ip: string): string =>
-  `inet_protocols is "${protocols.join(" ")}", so it would not listen at ${ip}: set inet_protocols = all`;
+function findProtocolProblems(parameters: PostfixSettings["parameters"], ip: string): string[] {
+  const protocols = splitList(parameters.get("inet_protocols") ?? "all");
+  if (protocols.includes("all") || protocols.includes(isIPv6(ip) ? "ipv6" : "ipv4")) return [];
+  return [`inet_protocols is "${protocols.join(" ")}", so it would not listen at ${ip}: set inet_protocols = all`];
+}
 
 /**
  * Returns the reasons why the declared main.cf and master.cf entries prevent hot standby, without looking at the nodes.

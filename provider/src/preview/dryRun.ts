@@ -13,7 +13,7 @@ import type { ShadowState } from "./shadow/state";
 import { stoppedUnitEffects } from "./shadow/systemd";
 import { unmanagedAddressEffects } from "./unmanaged";
 import { parseCib, type Cib } from "../model/cib";
-import { child, descendants, parseXml, renderXml, type XmlElement } from "../model/xml";
+import { child, parseXml, renderXml, type XmlElement } from "../model/xml";
 import { withoutHiddenInputs } from "../lifecycle/boundary";
 import { secretPlaceholder } from "./secrets";
 import { holdDependentsOnReplace } from "../operations/marks/replacementHolds";
@@ -32,6 +32,7 @@ import { indexPredecessors, comesBefore, createsDependency } from "./order";
 import { explainStoppedResources } from "./stoppedResources";
 import { needsPackageFile } from "../lifecycle/providedFiles";
 import { errorMessage } from "../common/errors";
+import { indexConfiguration } from "../model/attributes";
 
 /**
  * Performs Pulumi's planned operations on a shadow copy of the cluster. The real cluster is not changed.
@@ -323,10 +324,5 @@ interface ElementIndex {
 
 function indexElements(state: ShadowState): ElementIndex {
   const configuration = child(parseXml(state.text), "configuration");
-  const byId = new Map<string, XmlElement>();
-  for (const element of configuration ? descendants(configuration) : []) {
-    const { id } = element.attributes;
-    if (id !== undefined && !byId.has(id)) byId.set(id, element);
-  }
-  return { configuration, byId };
+  return { configuration, byId: configuration ? indexConfiguration(configuration).elements : new Map() };
 }

@@ -7,8 +7,8 @@ import {
   readFencingLevels,
   planFencingLevel,
   planFencingLevelDeletion,
+  type DeclaredFencingLevel,
 } from "../../plan/stonithLevel";
-import type { DeclaredFencingLevel } from "../../plan/stonithLevel";
 import type { FencingTarget } from "../../pcs/commands";
 import type { StonithLevelArgs } from "../../sdk/stonithLevel";
 import { define, inputsOf } from "../../lifecycle/define";
