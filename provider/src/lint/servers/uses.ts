@@ -1,10 +1,9 @@
 /** Builds the program that finds the milters, filters, SASL servers and policy servers of a Postfix configuration. */
-import { join } from "node:path";
 import { parseServiceOverrides } from "../../postfix/masterCf";
 import type { ServerRole } from "../../postfix/serverUnits";
 import type { PostfixSetup } from "../../postfix/sync";
 import { expandVariables } from "../../postfix/tableUses";
-import { programOf, readModules, sharedModules } from "../../postfix/trial/modules";
+import { programOf } from "../../python/program";
 
 /** A TCP address, or the possible paths of a socket: an absolute path depends on whether the client runs in a chroot. */
 export type Endpoint = { readonly host: string; readonly port: number } | { readonly paths: readonly string[] };
@@ -42,6 +41,5 @@ export function serverUsesProgram({ main, master }: PostfixTexts): string {
     const settings = Object.fromEntries([...values].map(([parameter, text]) => [parameter, expand(text)]));
     return { name, type, columns, program: columns[5] ?? "", arguments: "", settings, options: [...overrides.keys()] };
   });
-  const modules = [...sharedModules(undefined), ...readModules(join(__dirname, "../../postfix/trial"), ["uses"])];
-  return programOf(modules, [JSON.stringify(services)]);
+  return programOf("postfix.uses", undefined, [JSON.stringify(services)]);
 }

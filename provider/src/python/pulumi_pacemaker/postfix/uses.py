@@ -5,8 +5,8 @@ import os
 import sys
 from typing import Dict, Iterator, List, Tuple
 
-from configuration import Configuration, Service, label
-from servers import Server, is_own_service, restriction_names, servers_of, sockets_of
+from pulumi_pacemaker.postfix.configuration import Configuration, Service, label
+from pulumi_pacemaker.postfix.servers import Server, is_own_service, restriction_names, servers_of, sockets_of
 
 # Cyrus SASL has its own configuration file, which is not read. This is the socket that it uses by default.
 CYRUS = Server("cyrus", "/run/saslauthd/mux")
