@@ -20,7 +20,7 @@ export interface HealthVerdict {
   /** The ID of the checked service. */
   readonly service: string;
   readonly node: string;
-  /** A `HealthCheckResult`, unless something else has set the node attribute. */
+  /** "passed", "suspected", "failing", "failed" or "banned", unless something else has set the node attribute. */
   readonly result: string;
 }
 
