@@ -146,7 +146,7 @@ export const faults: readonly Fault[] = [
   {
     name: "drain-sends-from-other-address",
     harm: "A drain sends mail from the node's own address instead of the floating one, and the recipient may bounce it.",
-    file: "provider/src/postfix/drainConfig.sh",
+    file: "provider/src/python/pulumi_pacemaker/shell/drainConfig.sh",
     text: "enforce smtp_bind_address_enforce yes",
     replacement: ":",
     tests: ["tests/postfix/queues.test.ts"],

@@ -151,6 +151,8 @@ async function upgradeAgentsWithNodeOff(t: TestContext, recording: Recording) {
   const lab = await freshLabForChecks(t, recording.cluster.suite);
   await restoreCluster(t, lab, recording);
   const project = await importStack(t, lab, recording);
+  // The state was recorded on other machines, and a delete is refused there until a refresh.
+  succeeded(await project.refresh());
   await stopNode(lab, "node-03");
   await waitMissed(lab, "node-03");
   await assertUnnoticed(lab, async () => {
@@ -176,6 +178,8 @@ async function upgradeAgents(t: TestContext, recording: Recording) {
   await restoreCluster(t, lab, recording);
   await waitForResults(lab, { "node-01": "passed" });
   const project = await importStack(t, lab, recording);
+  // The state was recorded on other machines, and a delete is refused there until a refresh.
+  succeeded(await project.refresh());
   const assertAdoptable = async () => {
     const { stdout, stderr } = await ours(lab, ["adopt"]);
     for (const input of [/acceptsMail: true/, /gracePeriod: "10s"/, /autoDrain: true/])

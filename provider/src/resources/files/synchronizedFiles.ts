@@ -26,7 +26,7 @@ const schema = inputsOf<SynchronizedFilesArgs>()({
 type Inputs = z.output<typeof schema>;
 
 const lifecycle = filesLifecycle(declareFiles, (status, { activate, service }) =>
-  isServiceStopped(status, service) || activate === undefined ? "none" : "reload",
+  isServiceStopped(status, service) || activate === undefined || reprobedIds(activate).length > 0 ? "none" : "reload",
 );
 
 export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
