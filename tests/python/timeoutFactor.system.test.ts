@@ -29,7 +29,12 @@ test("the Postfix trial scales its limits", needsPython36, async (t) => {
   /** Loads the modules of a command, and prints the expressions instead of running the trial. */
   const evaluate = async (argv: readonly string[], expressions: string): Promise<string> => {
     const { stdout, stderr } = await host.exec(
-      argv.map((word) => word.replace("importlib.import_module(entry).main()", `module = importlib.import_module(entry); print(${expressions})`)),
+      argv.map((word) =>
+        word.replace(
+          "importlib.import_module(entry).main()",
+          `module = importlib.import_module(entry); print(${expressions})`,
+        ),
+      ),
     );
     return `${stdout}${stderr}`.trim();
   };
