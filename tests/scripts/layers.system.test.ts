@@ -8,11 +8,11 @@ import { test } from "node:test";
 const repo = join(__dirname, "../..");
 const { scripts } = JSON.parse(readFileSync(join(repo, "package.json"), "utf8")) as { scripts: { lint: string } };
 
-/** The arguments of each call of depcruise in `npm run lint`. */
+/** The arguments of each call of depcruise for provider/src in `npm run lint`. */
 const lintCalls = scripts.lint
   .split(" && ")
   .map((command) => command.split(" "))
-  .flatMap(([program, ...args]) => (program === "depcruise" ? [args] : []));
+  .flatMap(([program, ...args]) => (program === "depcruise" && args.includes("provider/src") ? [args] : []));
 
 /** Makes these calls, with the repository's rules, on a provider/src that has only the given files. */
 function cruise(sources: Record<string, string>): { fails: boolean; rules: string[] } {
