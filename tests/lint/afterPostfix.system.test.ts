@@ -30,6 +30,11 @@ const cases: Record<string, Case> = {
     "postfix opendkim",
     { ...milter("inet:localhost:8891"), receive_override_options: "no_milters" },
   ],
+  "a milter beside a datagram service": [
+    "postfix opendkim!",
+    milter("inet:localhost:8891"),
+    { "postlog/unix-dgram": "n - n - 1 postlogd" },
+  ],
   "a milter in a condition": ["postfix opendkim!", milter("${signs?inet:localhost:8891}")],
   "a milter that Postfix does not use": ["postfix opendkim", { dkim: "inet:127.0.0.1:8891" }],
   "a port that an earlier member accounts for": ["opendkim postfix rspamd", milter("inet:127.0.0.1:12301")],

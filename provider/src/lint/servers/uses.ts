@@ -31,7 +31,7 @@ const usualServices = { "smtp/inet": "n - - - - smtpd", "cleanup/unix": "n - - -
 export function serverUsesProgram({ main, master }: PostfixTexts): string {
   const entries = "cleanup/unix" in master ? master : { ...usualServices, ...master };
   const services = Object.entries(entries).map(([key, line]) => {
-    const [name, type] = key.split(/\/(?=\w+$)/);
+    const [name, type] = key.split(/\/(?=[\w-]+$)/);
     // A line from postconf begins with the name and the type, and a declared one does not.
     const columns = line.split(" ").slice(line.startsWith(`${name} ${type} `) ? 2 : 0);
     const overrides = parseServiceOverrides(line);
