@@ -103,7 +103,7 @@ function wayOut(
   cause: Finding["cause"],
   advice: string,
 ): [string, Remedy] {
-  // Mail that no drain has tried may not need what the node lacks.
+  // Advise a drain if none has run yet: the mail may be deliverable without the active node's storage and routes.
   const handicaps = cause === "undrained" ? [] : findHandicaps(cib, service, queue.directory);
   if (handicaps.length === 0 && cause !== "unbound")
     return [advice, commandRemedy(formatDrainCommand(node, instance), "")];

@@ -17,7 +17,7 @@ const exclusions: readonly DiagnosticCode[] = ["location-ban", "opt-in-cluster",
 const hasNoLink = ({ fault }: Site): boolean => fault === "down" || fault === "no-carrier";
 const isUnanswered = ({ fault }: Site): boolean => fault === "silent" || fault === "no-gateway";
 
-/** Returns the text of a fault, and the object of `ip` that shows it. */
+/** Returns the text of a fault, and the subcommand of `ip` that shows it. */
 function describeFault(fault: NetworkFault, { interface: nic, gateways = [], lost = [] }: Site): [string, string] {
   const texts: Record<NetworkFault, [string, string]> = {
     down: [`the interface ${nic} is down or missing`, "link"],

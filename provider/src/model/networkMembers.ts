@@ -53,7 +53,7 @@ export function addressOfNetworkMember(cib: Cib, member: string): string | undef
     .find((address) => cib.ids.has(colocationId(member, address)));
 }
 
-/** Returns an address in hot standby together with its network members, in start order. */
+/** Returns the ids of a hot standby's IP resource and of its `networkMembers`, such as awsvip, in start order. */
 export function withNetworkMembers(cib: Cib, address: string): string[] {
   const ids = constraintsReferencing(cib, [address])
     .flatMap(({ id, attributes: { rsc = "" } }) =>

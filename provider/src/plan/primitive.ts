@@ -342,8 +342,8 @@ export function readMetaState(
   primitive: Primitive,
   { meta, group }: { meta?: Record<string, string | number | boolean>; group?: string },
 ): { meta: typeof meta; incomplete?: true } {
-  // The next update resumes an interrupted change. It also checks a primitive outside a group that is still held
-  // stopped, because the object that it waits for may no longer be declared.
+  // `incomplete` makes the next "pulumi up" update the primitive. That finishes an interrupted change, or starts an
+  // ungrouped primitive that is held stopped for a constraint or clone which the program no longer declares.
   const isIncomplete = hasUnfinishedMark(primitive) || (group === undefined && hasStagedMark(primitive));
   return { meta: readAttributes(primitive.meta, meta), ...(isIncomplete && { incomplete: true }) };
 }

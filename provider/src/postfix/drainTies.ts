@@ -6,7 +6,7 @@ import { handicapsAmong, type Handicap } from "./drainHandicaps";
 
 /**
  * Returns the ids that a chain of groups, clones and constraints connects with the service, in either direction.
- * stackAgents/ties.py applies the same rule on the nodes.
+ * pacemaker/ties.py of the Python package applies the same rule on the nodes.
  *
  * @param further sets of ids that are tied together, but not yet in the CIB
  */

@@ -21,7 +21,7 @@ class Importer:
         return None
 
     def create_module(self, spec: ModuleSpec) -> None:
-        """Python's default serves."""
+        """Returns None, so that Python creates an ordinary module."""
 
     def exec_module(self, module: ModuleType) -> None:
         path = str(module.__file__)

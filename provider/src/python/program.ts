@@ -9,7 +9,7 @@ const packageName = "pulumi_pacemaker";
 /** Returns a file of the package's folder `shell`, which the provider runs too. */
 export const shellLibrary = (name: string): string => readNodeScript(join(__dirname, packageName, "shell"), name);
 
-/** Returns the files that a module imports, or passes to `shell_library`. Some of the imported names are no files. */
+/** Returns a candidate path for each name that a Python module imports, and for each shell file that it names. */
 function referencesOf(path: string, source: string): string[] {
   const imports = [...source.matchAll(/^ *from (pulumi_pacemaker\S*) import (\([^)]*|.*)/gm)];
   const modules = imports.flatMap(([, from, names]) => [
@@ -33,7 +33,7 @@ export function programOf(entry: string, scale?: TimeoutScale, args?: readonly s
   const files: Record<string, string> = {};
   const paths = new Set([`${packageName}/__init__.py`, `${packageName}/${entry.replaceAll(".", "/")}.py`]);
   for (const path of paths) {
-    // With a file system that ignores case, the name of a class could pass for that of a module.
+    // Skip the imported names that are classes or functions. Module names are in lower case.
     if (/[A-Z]\w*\.py$/.test(path) || !existsSync(join(__dirname, path))) continue;
     files[path] = readNodeScript(__dirname, path);
     for (const reference of referencesOf(path, files[path])) paths.add(reference);

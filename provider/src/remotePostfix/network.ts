@@ -23,7 +23,7 @@ export interface NetworkView {
   readonly splitOff: readonly string[];
 }
 
-/** Returns the addresses that one node at a time announces on an interface that all nodes have. */
+/** Returns the floating IPs to test: not cloned, not link-local, and not on a loopback, dummy or managed interface. */
 function findAddresses({ primitives, groups }: Cib): SurveyedAddress[] {
   return [...primitives.values()].flatMap((primitive) => {
     const address = floatingAddressOf(primitive);

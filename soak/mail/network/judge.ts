@@ -1,6 +1,7 @@
 /** Judges a network round by what the clients behind the router see. */
 import { checkLine } from "../../../harness/commands/command";
 import { Prober, type Answer } from "../../../harness/cluster";
+import { longestGap } from "../../../harness/cluster/outage";
 import { readIp } from "../../../harness/network/faults";
 import { inNamespace, type Lab } from "../../../lab";
 import { capture } from "../../../lab/command";
@@ -10,7 +11,7 @@ import { families, onServiceNetwork, serviceAddressOf, servicePrefix } from "../
 export function longestWait(answers: readonly Answer[], fromMs: number, toMs: number): number {
   const greetings = answers.filter(({ ok, endedMs }) => ok && endedMs > fromMs && endedMs < toMs);
   const times = [fromMs, ...greetings.map(({ endedMs }) => endedMs), toMs];
-  return Math.max(...times.slice(1).map((time, index) => time - times[index]!)) / 1000;
+  return longestGap(times) / 1000;
 }
 
 /**

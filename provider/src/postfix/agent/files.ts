@@ -11,7 +11,7 @@ const agentFolder = `/usr/lib/ocf/resource.d/${ocfProviderName}`;
 const libraryFolder = `/usr/lib/ocf/lib/${ocfProviderName}`;
 export const agentFolders = [agentFolder, libraryFolder];
 
-/** The ids from which those of all agents of a stack follow. */
+/** The resource ids of a stack's health check and of its Postfix. The other agents are named after the latter. */
 export type AgentIds = Readonly<Record<"check" | "service", string>>;
 
 /** Each stack has its own files, so that stacks can be upgraded and destroyed independently. This returns their id. */
@@ -29,7 +29,7 @@ export const isLauncher = (path: string): boolean => path.startsWith(`${agentFol
 /** Returns the package that the text of a launcher names. A launcher of release 0.3.0 or earlier names none. */
 export const packageOfLauncher = (text = ""): string | undefined => /^package=(.*)$/m.exec(text)?.[1];
 
-/** Returns the folder in which those releases kept the modules of a launcher. */
+/** Returns the folder in which release 0.3.0 and earlier kept the modules of a launcher. */
 export const formerLibraryOf = (launcher: string): string => launcher.replace(agentFolder, libraryFolder);
 
 const sources = {
@@ -39,7 +39,7 @@ const sources = {
     `find_python() { ${findPython}; }\n${readNodeScript(__dirname, "metadata.sh")}${readNodeScript(__dirname, "launcher.sh")}`,
 };
 
-/** In the state, the name of a source and the digest of the whole file stand for our code. */
+/** Returns the placeholder that Pulumi's state holds instead of a file's code: its name in `sources`, and a SHA-256. */
 function reference(source: keyof typeof sources, head = ""): string {
   return `${head}<pulumi-pacemaker ${source} ${contentDigest(head + sources[source]())}>`;
 }

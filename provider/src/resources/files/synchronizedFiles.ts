@@ -51,7 +51,7 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
   async delete({ session, state }) {
     if (!state.removeOnDelete) return;
     const inherited = await findInheritedLaunchers(session, state.resourceId, state.files);
-    // The successor of the files of an earlier release has removed their modules too.
+    // In an upgrade from 0.3.0 or earlier, the new resource has already replaced or removed all of these files.
     if (inherited.some((path) => packageOfLauncher(state.files[path]!.content) === undefined)) return;
     const files = Object.fromEntries(inherited.map((path) => [path, state.files[path]!]));
     await removeUndeclaredFiles(session, state, state, { files });

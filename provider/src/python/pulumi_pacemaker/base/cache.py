@@ -4,7 +4,7 @@ import os
 import time
 from typing import Any, Callable, Dict, Tuple, TypeVar, cast
 
-# No stamp covers everything, such as a rule that depends on the date.
+# Entries also expire, because an answer can change while its stamp does not, as with a date rule in the CIB.
 MAX_AGE_SECONDS = 120
 
 Value = TypeVar("Value")
