@@ -1,6 +1,12 @@
 /** The names of the figures of the part "keepalived". */
 
-export const contenderNames = ["keepalived", "fast keepalived", "our defaults", "our fast values"] as const;
+export const contenderNames = [
+  "our cold standby",
+  "our defaults",
+  "keepalived",
+  "our fast values",
+  "fast keepalived",
+] as const;
 export type ContenderName = (typeof contenderNames)[number];
 
 export const takeoverOutages = [

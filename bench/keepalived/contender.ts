@@ -24,6 +24,8 @@ export interface PowerCut {
 /** A way to keep the floating address on a node whose Postfix answers. A `phase` is a share of a period, from 0 to 1. */
 export interface Contender {
   readonly name: ContenderName;
+  /** Whether the address stays on a node whose Postfix was killed. */
+  readonly restartsInPlace?: boolean;
   /** Undoes the last fault, and returns the node with the address. */
   restore(): Promise<string>;
   readonly powerCuts: readonly PowerCut[];
@@ -59,11 +61,10 @@ async function measureRound(lab: Lab, contender: Contender, phase: number): Prom
   const untilAddressLeaves = (node: string, script: string): Promise<string> =>
     sh(lab, node, `${script}; while [ -n "$(ip -o address show to ${lab.floatingAddress})" ]; do sleep 0.1; done`);
   const move = (node: string): Promise<string> => untilAddressLeaves(node, contender.handOver(node));
-  const postfixFault = async (script: string): Promise<number> => {
+  const postfixFault = async (script: string, stays = false): Promise<number> => {
     const node = await contender.restore();
-    const seconds = await outageSeconds(lab, () =>
-      untilAddressLeaves(node, `${contender.awaitCheck(phase)}; ${script}`),
-    );
+    const fault = `${contender.awaitCheck(phase)}; ${script}`;
+    const seconds = await outageSeconds(lab, () => (stays ? sh(lab, node, fault) : untilAddressLeaves(node, fault)));
     await sh(lab, node, hungPostfix.undo);
     return seconds;
   };
@@ -97,7 +98,7 @@ async function measureRound(lab: Lab, contender: Contender, phase: number): Prom
     "move under load, errors": loaded.refused + loaded.broken,
     "move under load, longest wait": loaded.longestWaitSeconds,
     "planned move": await onActiveNode((node) => outageSeconds(lab, () => move(node))),
-    "Postfix killed": await postfixFault(killPostfix),
+    "Postfix killed": await postfixFault(killPostfix, contender.restartsInPlace),
     "Postfix hangs": await postfixFault(hungPostfix.apply),
     "pulled cable": await networkFault(pullCable),
     "dead port": await networkFault(killPort),

@@ -30,7 +30,8 @@ export async function measureKeepalived(
   await onNewMachines(suite, async (machines) => {
     const lab = await addServiceNetwork(machines);
     const project = await BenchProject.make(lab, "", cleanUp, {}, snapshotModules());
-    for (const isFast of [true, false]) await measure(lab, await ourContender(lab, project, isFast));
+    for (const name of ["our fast values", "our defaults", "our cold standby"] as const)
+      await measure(lab, await ourContender(lab, project, name));
   });
   await onNewMachines(suite, async (machines) => {
     const lab = await addServiceNetwork(machines);

@@ -1,4 +1,4 @@
-/** The README's stack in hot standby, on a `Cluster`. */
+/** The README's stack on a `Cluster`. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { fastTakeover } from "../../examples/from-scratch/fastTakeover";
 import { designatedController, eventually } from "../../harness/cluster";
@@ -6,9 +6,11 @@ import { takeoverProgram } from "../../harness/delivery/takeover";
 import { awaitIdle, restore } from "../../harness/intake/stack";
 import { awaitNetworkFault } from "../../harness/network/stack";
 import { addressNode, otherNodes, sh } from "../../harness/postfix/stack";
+import type { Standby } from "../../harness/postfix/standby";
 import { waitOnline, type Lab } from "../../lab";
 import { healthCheckDefaults } from "../../provider/src/model/healthCheck";
 import { awaitEndOfCheck } from "../intake";
+import type { ContenderName } from "../keepalivedFigures";
 import type { BenchProject } from "../project";
 import type { Contender, PowerCut } from "./contender";
 
@@ -16,19 +18,22 @@ import type { Contender, PowerCut } from "./contender";
 const undisturbedMs = 3000;
 
 /** Deploys the program, or changes the running cluster to it. */
-export async function ourContender(lab: Lab, project: BenchProject, isFast: boolean): Promise<Contender> {
-  project.change(takeoverProgram(isFast), {});
+export async function ourContender(lab: Lab, project: BenchProject, name: ContenderName): Promise<Contender> {
+  const isFast = name === "our fast values";
+  const standby = name === "our cold standby" ? "cold" : "hot";
+  project.change(takeoverProgram(isFast, standby), {});
   await project.run("up");
   const checkSeconds = parseInt((isFast ? fastTakeover.stack.healthCheck : healthCheckDefaults).interval, 10);
   return {
-    name: isFast ? "our fast values" : "our defaults",
+    name,
+    restartsInPlace: standby === "cold",
     async restore() {
-      await restore(lab, "hot");
+      await restore(lab, standby);
       return addressNode(lab);
     },
     powerCuts: [
-      powerCut(lab, "power cut", (dc, holder) => (holder === dc ? otherNodes(lab, dc)[0]! : holder)),
-      powerCut(lab, "power cut, active DC", (dc) => dc),
+      powerCut(lab, standby, "power cut", (dc, holder) => (holder === dc ? otherNodes(lab, dc)[0]! : holder)),
+      ...(isFast ? [powerCut(lab, standby, "power cut, active DC", (dc) => dc)] : []),
     ],
     handOver: (node) => `crm_attribute --node ${node} --name standby --update on`,
     awaitCheck: (phase) => `${awaitEndOfCheck}; sleep ${phase * checkSeconds}`,
@@ -41,11 +46,16 @@ export async function ourContender(lab: Lab, project: BenchProject, isFast: bool
 }
 
 /** @param choose gets the DC and the node with the address, and returns the node that gets the address and is cut */
-function powerCut(lab: Lab, measure: PowerCut["measure"], choose: (dc: string, holder: string) => string): PowerCut {
+function powerCut(
+  lab: Lab,
+  standby: Standby,
+  measure: PowerCut["measure"],
+  choose: (dc: string, holder: string) => string,
+): PowerCut {
   return {
     measure,
     async run(cut) {
-      await restore(lab, "hot");
+      await restore(lab, standby);
       const dc = await eventually("a DC", () => designatedController(lab));
       const holder = await addressNode(lab);
       const victim = choose(dc, holder);

@@ -1,7 +1,12 @@
 /** The stack that the delivery rounds, their test and their bench deploy: the README's, with a relay. */
 import { relayHost } from "../mail/relay";
 
-export const readmeInputs = { healthCheck: { acceptsMail: true, network: true }, gracePeriod: "10s", autoDrain: true };
+export const readmeInputs = {
+  healthCheck: { acceptsMail: true, network: true },
+  gracePeriod: "10s",
+  autoDrain: true,
+  meta: { "resource-stickiness": 100 },
+};
 
 export const recipient = "someone@dest.test";
 

@@ -1,4 +1,4 @@
-/** A cluster with the README's stack in hot standby, with the default timeouts or with those of examples/from-scratch. */
+/** A cluster with the README's stack, with the default timeouts or with those of examples/from-scratch. */
 import type { TestContext } from "node:test";
 import { fastTakeover } from "../../examples/from-scratch/fastTakeover";
 import type { Lab } from "../../lab";
@@ -8,9 +8,9 @@ import { everywhere, waitForResults } from "../postfix/stack";
 import { deliveryInputs } from "./stack";
 
 /** The program for machines that form no cluster yet. */
-export function takeoverProgram(isFast: boolean): string {
+export function takeoverProgram(isFast: boolean, standby: "cold" | "hot" = "hot"): string {
   const fast = isFast ? fastTakeover : undefined;
-  const stack = { ...deliveryInputs("hot"), ...fast?.stack };
+  const stack = { ...deliveryInputs(standby), ...fast?.stack, strandedMail: "leave" };
   const properties = { "stonith-enabled": false, ...fast?.properties };
   return `
 const cluster = new pacemaker.Cluster("mail", { connection, ...${JSON.stringify(fast?.cluster ?? {})} });
