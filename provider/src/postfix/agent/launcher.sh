@@ -109,8 +109,9 @@ monitor)
 stop)
   end_process resident
   end_process watcher
+  end_process reporter
   if is_health_check; then
-    for ending in '' _findings _network; do attribute "$node" "$resource$ending" --delete; done
+    for ending in '' _alerts _findings _network; do attribute "$node" "$resource$ending" --delete; done
   else
     run_modules
   fi

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Iterable, List, Optional, Set
 
 from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.check import comparison, recovery, unblock
+from pulumi_pacemaker.check import alerts, comparison, recovery, unblock
 from pulumi_pacemaker.check.bans import ban_file
 from pulumi_pacemaker.check.brief import Brief, read_brief
 from pulumi_pacemaker.check.memory import Memory
@@ -18,6 +18,7 @@ from pulumi_pacemaker.intake.visit import Request
 from pulumi_pacemaker.network.attachment import is_cut_off, rank_of
 from pulumi_pacemaker.pacemaker import cluster, companions
 from pulumi_pacemaker.pacemaker.ocf import option, seconds, state_folder
+from pulumi_pacemaker.postfix.instance import folder_of
 
 # How much longer than usual another node may take to publish its next result.
 SLOW_NODE_SECONDS = 20
@@ -59,6 +60,7 @@ class HealthCheck:
             else:
                 self.check_node(interval)
             self.publish_findings()
+            self.publish_alerts()
         finally:
             self.memory.save()
         if error:
@@ -159,6 +161,18 @@ class HealthCheck:
             findings = comparison.findings_of(self.request(role), status.unit_of(self.service))
         if findings != self.findings_on(self.node):
             cluster.publish(comparison.attribute_of(self.check), self.node, findings)
+
+    def publish_alerts(self) -> None:
+        published = self.status.attributes(self.node).get(alerts.attribute_of(self.check), "")
+        if (self.tests_intake or published) and self.memory.is_due("alerts", alerts.PAUSE_SECONDS):
+            alerts.publish_later(self.check, self.node, published, self.find_alerts if self.tests_intake else list)
+
+    def find_alerts(self) -> List[str]:
+        found = {
+            "no-standby": bool(self.status.on_node(self.address, self.node)) and not self.has_better_node(),
+            "stuck-mail": alerts.has_stuck_mail(folder_of(self.status.unit_of(self.service), self.cache), self.cache),
+        }
+        return [word for word, applies in found.items() if applies]
 
     def record_pass(self) -> None:
         self.memory.record_pass()

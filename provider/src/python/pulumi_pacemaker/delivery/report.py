@@ -11,7 +11,7 @@ import re
 import subprocess
 import sys
 import time
-from typing import Dict, List, Optional, Tuple
+from typing import Any, Dict, List, Optional, Tuple
 
 from pulumi_pacemaker.base.findings import quotable
 from pulumi_pacemaker.base.owners import output_of, read_text
@@ -68,7 +68,7 @@ def pickup_failure(settings: Dict[str, str]) -> str:
     return str(found[-1]) if found else ""
 
 
-def waiting_mail(settings: Dict[str, str], is_passive: bool) -> Optional[Dict[str, object]]:
+def waiting_mail(settings: Dict[str, str], is_passive: bool) -> Optional[Dict[str, Any]]:
     queue, now = settings["queue_directory"], time.time()
     messages = list(queued.messages(queue, *queued.FLOWING, "deferred"))
     if not messages:
@@ -101,6 +101,11 @@ def abandoned_pause(service: str) -> Optional[str]:
     return table if is_in_force and pauses.is_abandoned(service) else None
 
 
+def is_passive(survey: Survey) -> bool:
+    """Whether Postfix is stopped on this node, or runs only for a drain."""
+    return all("/pulumi-pacemaker-drain" in read_text(f"/proc/{one.parent}/cgroup") for one in survey.daemons[:1])
+
+
 def main() -> None:
     service, patience, *command = sys.argv[1:]
     configuration = configuration_of(command)
@@ -108,10 +113,8 @@ def main() -> None:
     if os.access(os.path.join(configuration.settings["queue_directory"], "deferred"), os.R_OK):
         survey = Survey(configuration, float(patience))
         stall = next(survey.stalls(), None)
-        groups = [read_text(f"/proc/{one.parent}/cgroup") for one in survey.daemons[:1]]
-        is_passive = all("/pulumi-pacemaker-drain" in one for one in groups)
         report["queue"] = {
-            "waiting": waiting_mail(configuration.settings, is_passive),
+            "waiting": waiting_mail(configuration.settings, is_passive(survey)),
             "stall": stall and describe(stall),
         }
         report["pauseTable"] = abandoned_pause(service)

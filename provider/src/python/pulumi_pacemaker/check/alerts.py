@@ -1,0 +1,52 @@
+"""Publishes in the node attribute CHECK_alerts what only the check knows, for an exporter that reads Pacemaker.
+
+Nothing in the cluster depends on this attribute. contrib/prometheus/mail.rules.yml has the rules for its words.
+"""
+
+import contextlib
+import os
+import syslog
+from typing import Callable, List, Optional
+
+from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.delivery.report import is_passive, waiting_mail
+from pulumi_pacemaker.delivery.stalls import Survey
+from pulumi_pacemaker.pacemaker import background, cluster
+from pulumi_pacemaker.pacemaker.ocf import state_folder
+from pulumi_pacemaker.postfix import queued
+from pulumi_pacemaker.postfix.configuration import read_configuration
+from pulumi_pacemaker.postfix.instance import setting
+
+PAUSE_SECONDS = 60
+# `patienceSeconds` in postfix/delivery.ts is the same.
+PATIENCE_SECONDS = 120
+
+
+def attribute_of(check: str) -> str:
+    return f"{check}_alerts"
+
+
+def has_stuck_mail(folder: Optional[str], cache: Cache) -> bool:
+    if folder is None or not any(queued.messages(setting(folder, "queue_directory", cache), *queued.FLOWING, "deferred")):
+        return False
+    survey = Survey(read_configuration(folder), PATIENCE_SECONDS)
+    waiting = waiting_mail(survey.settings, True) if is_passive(survey) else None
+    return bool(waiting and (waiting["stuck"] or waiting["overdueSeconds"] >= PATIENCE_SECONDS)) or any(survey.stalls())
+
+
+def publish_later(check: str, node: str, published: str, find: Callable[[], List[str]]) -> None:
+    """A long queue or log must not delay the check, so another process reads them. There is one at a time."""
+
+    def work() -> None:
+        try:
+            os.nice(10)
+            words = " ".join(find())
+            if words != published:
+                cluster.publish(attribute_of(check), node, words)
+        except Exception as error:
+            syslog.syslog(syslog.LOG_WARNING, f"{attribute_of(check)} is out of date: {error!r}")
+
+    file = state_folder() / f"{check}.reporter"
+    if background.note_of(file) is None:
+        with contextlib.suppress(OSError):
+            background.spawn(lambda: background.register(file, "alerts"), work)
