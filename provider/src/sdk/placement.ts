@@ -86,6 +86,33 @@ export function validatePlacementArgs(name: string, args: PlacedResourceArgs): v
       );
 }
 
+const childArgsOf =
+  (
+    parent: PlacedResource,
+    name: string,
+    { connection }: PlacedResourceArgs,
+    retainOnDelete?: boolean,
+  ): ChildArgsFactory =>
+  (nameSuffix, resourceId) => [`${name}-${nameSuffix}`, { connection, resourceId }, { parent, retainOnDelete }];
+
+/** Creates a child constraint for each node in `prefers` and `avoids`. */
+export function createLocationConstraints(
+  resource: PlacedResource,
+  name: string,
+  args: PlacedResourceArgs,
+  retainOnDelete?: boolean,
+): LocationConstraint[] {
+  const childArgs = childArgsOf(resource, name, args, retainOnDelete);
+  return (["prefers", "avoids"] as const).flatMap((input) =>
+    nodeScores(args[input]).map(({ node, score: unsigned }) => {
+      const score = input === "avoids" ? `-${unsigned}` : String(unsigned);
+      const id = `location-${knownId(resource) ?? name}-${node}-${score}`;
+      const [childName, inputs, options] = childArgs(`${input}-${node}`, id);
+      return new LocationConstraint(childName, { ...inputs, resource, node, score }, options);
+    }),
+  );
+}
+
 /** Creates a child constraint for each entry of the placement inputs, which `validatePlacementArgs` has accepted. */
 export function createPlacementConstraints(
   resource: PlacedResource,
@@ -94,18 +121,8 @@ export function createPlacementConstraints(
   retainOnDelete: boolean | undefined,
 ): void {
   const resourceId = knownId(resource) ?? name;
-  const childArgs: ChildArgsFactory = (nameSuffix, id) => [
-    `${name}-${nameSuffix}`,
-    { connection: args.connection, resourceId: id },
-    { parent: resource, retainOnDelete },
-  ];
-  for (const input of ["prefers", "avoids"] as const)
-    for (const { node, score } of nodeScores(args[input]))
-      createLocationConstraint(resource, resourceId, childArgs, {
-        input,
-        node,
-        score: input === "avoids" ? `-${score}` : String(score),
-      });
+  const childArgs = childArgsOf(resource, name, args, retainOnDelete);
+  createLocationConstraints(resource, name, args, retainOnDelete);
   for (const entry of colocationEntries(args))
     createColocationConstraint(resource, resourceId, childArgs, knownId(entry.resource)!, entry);
   for (const entry of orderEntries(args))
@@ -123,16 +140,6 @@ const colocationEntries = ({ with: others }: PlacementArgs): WithArgs[] =>
 
 const orderEntries = ({ after }: PlacementArgs): AfterArgs[] =>
   toArray<ResourceReference | AfterArgs>(after).map((entry) => (isReference(entry) ? { resource: entry } : entry));
-
-function createLocationConstraint(
-  resource: PlacedResource,
-  resourceId: string,
-  childArgs: ChildArgsFactory,
-  { input, node, score }: { input: string; node: string; score: string },
-): void {
-  const [name, inputs, options] = childArgs(`${input}-${node}`, `location-${resourceId}-${node}-${score}`);
-  new LocationConstraint(name, { ...inputs, resource, node, score }, options);
-}
 
 function createColocationConstraint(
   resource: PlacedResource,

@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { collectParts } from "../componentParts";
 import type { Queue } from "../args";
 import { FloatingIp } from "../floatingIp";
+import { createLocationConstraints, validatePlacementArgs } from "../placement";
 import type { PostfixConfiguration } from "../postfixConfiguration";
 import { ResourceGroup } from "../resourceGroup";
 import { SystemdResource } from "../systemdResource";
@@ -60,12 +61,16 @@ export class SmtpStack extends pulumi.ComponentResource {
     // The arguments are not passed on, because the state would then store them a second time.
     super("pacemaker:index:SmtpStack", name, {}, options);
     const stack = stackContext(name, args, this);
+    const placement = { connection: stack.connection, prefers: args.prefers, avoids: args.avoids };
+    validatePlacementArgs(name, { ...placement, resourceId: stack.ids.ip });
     const endParts = collectParts(this, stack.connection);
 
     // 1. The address. A spool comes first, because its checks can refuse the whole stack.
     const spool = args.spool && declareSpool(stack, args.spool, requires);
     const afterSpool = spool ? childOptions(this, spool.checked) : { parent: this };
     const address = new FloatingIp(`${name}_ip`, addressInputs(stack), afterSpool);
+    // The preferences are those of the address, because the CIB has no group in hot standby.
+    const locations = createLocationConstraints(address, `${name}_ip`, placement, options?.retainOnDelete);
 
     // 2. The service, after everything that must exist when Postfix starts.
     const required = declareRequiredServices(stack, requires, spool ? [address, spool.files] : [address]);
@@ -80,7 +85,7 @@ export class SmtpStack extends pulumi.ComponentResource {
     const service = new SystemdResource(`${name}_service`, serviceInputs(stack), childOptions(this, needs));
 
     // 3. The group, which starts the two in that order. The agents and constraints exist for as long as it does.
-    const constraints = [spool?.constraints, check?.(address, service), grace?.(address, service), drain];
+    const constraints = [spool?.constraints, locations, check?.(address, service), grace?.(address, service), drain];
     const members = { spool, address, required, service };
     const group = new ResourceGroup(`${name}-stack`, groupInputs(stack, members), childOptions(this, constraints));
     endParts();

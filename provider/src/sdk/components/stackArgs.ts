@@ -3,6 +3,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { AttributeValue, StandbyKind, TimeoutsArgs, VerifyArgs } from "../args";
 import type { ConnectionArgs } from "../connection";
 import type { GateArgs, SurvivalArgs } from "../disruption";
+import type { NodeScoreArgs } from "../placementArgs";
 import type { PostfixArgs } from "../postfixConfiguration";
 
 export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
@@ -118,6 +119,24 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    * `inet_interfaces = all`. Changing this input does not interrupt the service. Default "cold".
    */
   standby?: pulumi.Input<StandbyKind | undefined>;
+  /**
+   * The meta attributes of the group, or in hot standby of Postfix's clone. If `standby` is set, the address has them
+   * too. Default: none.
+   *
+   * @example
+   * meta: { "resource-stickiness": 100 }
+   */
+  meta?: pulumi.Input<Record<string, pulumi.Input<AttributeValue>> | undefined>;
+  /**
+   * Nodes that the address prefers: names, or names with a score. The stack moves back to such a node, unless its
+   * stickiness outweighs the score. It cannot be an Output. Default: none.
+   */
+  prefers?: string | NodeScoreArgs | (string | NodeScoreArgs)[] | undefined;
+  /**
+   * Nodes that the address avoids. Without a score, it never runs there. In hot standby, Postfix still does. It cannot
+   * be an Output. Default: none.
+   */
+  avoids?: string | NodeScoreArgs | (string | NodeScoreArgs)[] | undefined;
   /**
    * The timeouts of Postfix, such as { start: "10s", stop: "10s" }. Before Pacemaker 3.0.1, shorter timeouts make a
    * cold failover shorter. But a stop that takes longer than its timeout has failed, and Pacemaker then fences the

@@ -35,6 +35,9 @@ export function addressInputs(stack: StackContext): FloatingIpArgs {
     ip: args.ip,
     cidrNetmask: args.cidrNetmask,
     nic: args.nic,
+    // In hot standby, the address has no group to inherit from. It keeps the attributes with "cold" too, because it
+    // would otherwise lose its stickiness before the group exists.
+    ...(args.meta !== undefined && args.standby !== undefined && { meta: args.meta }),
     ...(args.spool && { timeouts: longerTimeouts(args.timeouts, addressTimeouts) }),
   };
 }
@@ -101,6 +104,7 @@ export function groupInputs(
     ...(required.ids.length > 0 && { requires: required.ids }),
     ...(required.everyNode.length > 0 && { everyNode: required.everyNode }),
     ...networkInputs(args),
+    ...(args.meta !== undefined && { meta: args.meta }),
     standby: args.standby,
     listeningPorts,
     adopt: args.adopt,
