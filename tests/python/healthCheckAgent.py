@@ -9,7 +9,7 @@ import os
 import sys
 import tempfile
 from pathlib import Path
-from typing import Any, Dict, List
+from typing import Any, Callable, Dict, List
 from unittest.mock import patch
 
 from pulumi_pacemaker.base.cache import Cache
@@ -51,6 +51,9 @@ class World:
         silence = None if self.facts["answers"] else Problem("timed out")
         return CAUSES.get(self.facts["cause"], silence) if request.needs_mail else silence
 
+    def publish_alerts(self, _check: str, _node: str, _published: str, find: Callable[[], List[str]]) -> None:
+        self.events += find()
+
     def attributes(self, template: str) -> str:
         facts = self.facts
         return "".join(template.format(node, facts["check"], facts[node]) for node in "ab" if facts[node])
@@ -60,6 +63,7 @@ class World:
         resource = '<resource id="{}" resource_agent="systemd:u" role="{}" managed="true" failed="false">{}</resource>'
         resources = "".join(resource.format("mx", "Started", f'<node name="{node}"/>') for node in self.facts["runsOn"])
         resources += "".join(resource.format(self.facts["check"], "Started", f'<node name="{one}"/>') for one in nodes)
+        resources += "".join(resource.format("ip", "Started", f'<node name="{one}"/>') for one in self.facts["ipOn"])
         role = self.facts["dovecot"]
         resources += resource.format("dovecot", role, "" if role == "Stopped" else '<node name="a"/>')
         parent = "clone" if "<clone" in self.facts["configuration"] else "group"
@@ -103,6 +107,8 @@ def main(folder: Path) -> None:
     patch("pulumi_pacemaker.pacemaker.cluster.would_serve", lambda *_: world.facts["othersCanServe"]).start()
     patch("pulumi_pacemaker.check.probe.probe", world.probe).start()
     patch("pulumi_pacemaker.check.comparison.findings_of", lambda *_: findings(world.facts["cause"])).start()
+    patch("pulumi_pacemaker.check.alerts.publish_later", world.publish_alerts).start()
+    patch("pulumi_pacemaker.check.alerts.has_stuck_mail", lambda *_: world.facts["hasStuckMail"]).start()
     patch("time.sleep", world.sleep).start()
     patch("time.monotonic", lambda: world.now).start()
     patch("time.time", lambda: world.facts["timeOfDay"]).start()

@@ -32,6 +32,9 @@ const initialFacts = {
   /** Dovecot's fail count. */
   failCount: "",
   othersCanServe: true,
+  /** The node with the address, which only the alerts ask for. */
+  ipOn: "",
+  hasStuckMail: false,
   /** Dovecot's role in Pacemaker, its state in systemd, and the time since its start. */
   dovecot: "Started",
   unit: "active",
@@ -264,4 +267,16 @@ scenario(
   [{ b: "failing" }, "findings"],
   [{ b: "failed" }, ""],
   [{ b: "passed" }, "no-findings"],
+);
+
+scenario(
+  "alerts: once a minute, the node with the address reports that no other could serve, and each its stuck mail",
+  { ...hot, answers: true, acceptsMail: true, a: "passed", ipOn: "a" },
+  [{}, "probe"],
+  [{ minutes: 1 }, "probe"],
+  [{ othersCanServe: false }, "probe"],
+  [{ minutes: 1 }, "probe no-standby"],
+  [{ minutes: 1, othersCanServe: true, b: "banned", hasStuckMail: true }, "probe no-standby stuck-mail"],
+  [{ minutes: 1, ipOn: "b" }, "probe stuck-mail"],
+  [{ minutes: 1, acceptsMail: false }, "probe"],
 );

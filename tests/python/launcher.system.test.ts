@@ -54,7 +54,7 @@ async function install(t: TestContext, id: keyof typeof agents) {
   };
   const attributes = () =>
     Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), "utf8")]));
-  const resident = () => readFileSync(join(root, `state/${id}.resident`), "utf8").split(" ")[0]!;
+  const resident = (kind = "resident") => readFileSync(join(root, `state/${id}.${kind}`), "utf8").split(" ")[0]!;
   return { ...node, edit, resident, setWork, repair, call, attributes };
 }
 
@@ -78,6 +78,7 @@ for (const id of ["smtp_check", "smtp_grace"] as const)
       cause(agent);
       assert.deepEqual([await call("probe"), await call("start"), await call("probe")], [7, 0, 0]);
       assert.equal(await call("monitor"), 0);
+      if (id === "smtp_check") await hasEnded(agent.resident("detached"));
       assert.deepEqual(agent.attributes(), { [`${id}_broken`]: published });
 
       agent.repair();
@@ -127,6 +128,17 @@ test("the modules stay in the process group that Pacemaker kills to cancel a mon
 });
 
 const hasEnded = (pid: string) => eventually(`the end of ${pid}`, () => !existsSync(`/proc/${pid}/exe`) || undefined);
+
+test("Pacemaker does not wait for the check's first monitor, and a stop ends it", needsPython36, async (t) => {
+  const { root, setWork, call, attributes } = await install(t, "smtp_check");
+  setWork(`import os, time; print(os.getpid(), end="", file=open("${root}/pid", "a"), flush=True); time.sleep(100)`);
+  for (const action of ["start", "monitor", "monitor"]) assert.equal(await call(action), 0);
+  const pid = await eventually("the monitor", () => readFileSync(join(root, "pid"), "utf8") || undefined);
+  assert.ok(existsSync(`/proc/${pid}/exe`));
+  await call("stop");
+  await hasEnded(pid);
+  assert.deepEqual(attributes(), {});
+});
 
 /** Each monitor notes its process, and fails while the file "fails" exists. */
 async function withResident(t: TestContext) {

@@ -7,7 +7,7 @@ import { idOf, type ResourceReference } from "./reference";
 export interface ConstraintArgs {
   /** How to reach the cluster. Default: the stack's configuration `pacemaker:connection`. */
   connection?: pulumi.Input<ConnectionArgs> | undefined;
-  /** The id in the cluster's configuration. Default: the Pulumi name. A change replaces the constraint. */
+  /** The id in the cluster's configuration. Default: the Pulumi name. A change replaces the object. */
   resourceId?: pulumi.Input<string> | undefined;
   /**
    * What to do if the cluster already has an object with this id that the program did not make. Default: the program

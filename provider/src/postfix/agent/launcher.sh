@@ -26,15 +26,21 @@ run_modules() {
     LC_ALL=C.UTF-8 timeout --foreground -s KILL "$AGENT_SECONDS" "$(find_python)" -IS "$package" "$resource" "$action"
 }
 
-# Takes the ending of a file that `register` of background.py has written, and sets a variable for each of its fields.
-is_alive() {
-  { read -r pid birth deadline operation <"$state/$resource.$1" && read -r fields <"/proc/$pid/stat"; } 2>/dev/null || return
+# Sets "born" to the start time of a process. Fails if it has ended.
+read_birth() {
+  { read -r fields <"/proc/$1/stat"; } 2>/dev/null || return
   # shellcheck disable=SC2086
   set -- ${fields##*)}
-  [ "$1" != Z ] && [ "${20}" = "$birth" ]
+  [ "$1" != Z ] && born=${20}
 }
 
-end_process() { ! is_alive "$1" || kill -s KILL -- "-$pid"; }
+# Takes the ending of a file that `register` of background.py has written, and sets a variable for each of its fields.
+is_alive() {
+  { read -r pid birth deadline operation <"$state/$resource.$1"; } 2>/dev/null && read_birth "$pid" && [ "$born" = "$birth" ]
+}
+
+# A new process may not lead its group yet.
+end_process() { ! is_alive "$1" || kill -s KILL -- "$pid" "-$pid" 2>/dev/null; }
 
 # Has the resident process run the monitor. This starts no program.
 signal_resident() {
@@ -83,21 +89,7 @@ report_fault() {
 
 mark_started() { [ -e "$started" ] || { mkdir -p "$state" && true >"$started"; }; }
 
-case $action in
-start)
-  mark_started
-  # The first monitor follows at once, and a move may wait for it. For a task that has started, it has nothing to do.
-  is_health_check || { { [ "$task" = drain ] || run_modules; } && true >"$fresh"; }
-  ;;
-monitor)
-  if [ "${OCF_RESKEY_CRM_meta_interval:-0}" = 0 ]; then
-    [ -e "$started" ] || exit 7
-    exit 0
-  fi
-  mark_started
-  [ -e "$fresh" ] && rm "$fresh" && exit 0
-  signal_resident && exit 0
-  end_process resident
+run_monitor() {
   if run_modules; then
     [ -e "$working" ] || { attribute "$node" "${resource}_broken" --delete && true >"$working"; }
   else
@@ -105,8 +97,39 @@ monitor)
     # The end of a ban could move the stack back, so the ban stays until this node is needed.
     if is_health_check && is_banned && ! is_served; then attribute "$node" "$resource" --delete; fi
   fi
+}
+
+# Runs a monitor for which Pacemaker does not wait.
+detach_monitor() {
+  setsid "$0" detached </dev/null >/dev/null 2>&1 &
+  read_birth $! && echo "$! $born" >"$state/$resource.detached"
+}
+
+case $action in
+start)
+  mark_started
+  # The first monitor follows at once, and other starts may wait for it. For a task that has started, it has nothing to do.
+  { is_health_check || [ "$task" = drain ] || run_modules; } && true >"$fresh"
+  ;;
+detached)
+  action=monitor
+  run_monitor
+  ;;
+monitor)
+  if [ "${OCF_RESKEY_CRM_meta_interval:-0}" = 0 ]; then
+    [ -e "$started" ] || exit 7
+    exit 0
+  fi
+  mark_started
+  if [ -e "$fresh" ] && rm "$fresh"; then
+    ! is_health_check || detach_monitor
+  elif ! is_alive detached && ! signal_resident; then
+    end_process resident
+    run_monitor
+  fi
   ;;
 stop)
+  end_process detached
   end_process resident
   end_process watcher
   end_process reporter

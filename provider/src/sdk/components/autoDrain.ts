@@ -77,7 +77,7 @@ export function drainSettings(
 /** Returns the resources that the group must depend on, so that they stay if a destroy is refused. */
 export function declareAutoDrain(owner: AgentOwner, { ids, args: { members } }: StackContext): pulumi.Resource[] {
   const drain = identifyTask(owner, ids.service, "drain");
-  const { options, operations } = pulumi.output(ids.service).apply(drainInputs);
+  const { options, operations } = deriveFromId(ids.service, drainInputs);
   const meta = members && deriveFromReferences({ members }, (given) => drainMeta(networkMemberIds(given.members)));
   return [
     declareClonedAgent(owner, drain, {

@@ -128,7 +128,8 @@ export function declareHealthCheck(
       rule: deriveFromId(ids.check, (id) => healthCheckBanConstraint(id).rule),
       score: deriveFromId(ids.check, (id) => healthCheckBanConstraint(id).score),
     },
-    { parent },
+    // It then shares a transaction with the other constraints of the agents.
+    { parent, dependsOn: [clone] },
   );
   const preference = (id: string) => healthCheckPreference(id, spool?.replicate !== undefined);
   return (address, service) => [

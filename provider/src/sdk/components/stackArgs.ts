@@ -205,7 +205,7 @@ export type SmtpStackMember =
 export interface HealthCheckArgs {
   /**
    * Whether a node is healthy only if it would accept a remote client's message. The check then holds such a client's
-   * dialogue up to RCPT, and has a hung service of `requires` restarted. A
+   * dialogue, which delivers nothing, and has a hung service of `requires` restarted. A
    * change that stops the stack from accepting mail fails. Default false: Postfix only has to greet and answer NOOP.
    */
   acceptsMail?: pulumi.Input<boolean | undefined>;

@@ -27,7 +27,9 @@ def attribute_of(check: str) -> str:
 
 
 def has_stuck_mail(folder: Optional[str], cache: Cache) -> bool:
-    if folder is None or not any(queued.messages(setting(folder, "queue_directory", cache), *queued.FLOWING, "deferred")):
+    if folder is None or not any(
+        queued.messages(setting(folder, "queue_directory", cache), *queued.FLOWING, "deferred")
+    ):
         return False
     survey = Survey(read_configuration(folder), PATIENCE_SECONDS)
     waiting = waiting_mail(survey.settings, True) if is_passive(survey) else None

@@ -1,9 +1,11 @@
 """Tells why a local Postfix has not greeted yet: a busy one from a hung one."""
 
+import contextlib
 import os
 import socket
 from typing import List, NamedTuple
 
+from pulumi_pacemaker.base.backlog import backlogs_on
 from pulumi_pacemaker.base.owners import Process, TcpSocket, listeners_at, read_processes, sockets_on, unit_of
 
 
@@ -22,6 +24,9 @@ class Waiting(NamedTuple):
 
 def looks_stuck(port: int) -> bool:
     """Whether the kernel shows that a new client of the port may not be served. This does not connect."""
+    with contextlib.suppress(OSError):
+        if set(backlogs_on(port)) == {0} and not any(one.is_stopped for one in all_processes()):
+            return False
     listening = [one for one in sockets_on(port) if one.is_listening]
     return not listening or any(one.has_backlog or any(owner.is_stopped for owner in one.owners) for one in listening)
 
@@ -52,9 +57,12 @@ def explain_silence(waiting: Waiting, seconds: float) -> str:
     return "busy" if 0 < waiting.limit <= sum(one.is_accepted for one in sockets) else "silent"
 
 
+def all_processes() -> List[Process]:
+    return read_processes([name for name in os.listdir("/proc") if name.isdigit()])
+
+
 def masters_of(units: List[str]) -> List[Process]:
-    processes = read_processes([name for name in os.listdir("/proc") if name.isdigit()])
-    return [one for one in processes if one.name == "master" and unit_of(one) in units]
+    return [one for one in all_processes() if one.name == "master" and unit_of(one) in units]
 
 
 def has_clients(master: Process, sockets: List[TcpSocket]) -> bool:
