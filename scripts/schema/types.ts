@@ -50,7 +50,14 @@ interface Place extends Known {
 const eventual = ["Promise", "OutputInstance"];
 
 /** The inputs that decide which children a component has. They must be known when it is constructed. */
-const plainInputs = ["SmtpStackRequires", "RequiredServiceUnit"];
+const plainInputs = [
+  "SmtpStackRequires",
+  "RequiredServiceUnit",
+  "SmtpStackPrefers",
+  "SmtpStackAvoids",
+  "NodeScoreNode",
+  "NodeScoreScore",
+];
 
 const asPlain = (spec: TypeSpec): TypeSpec => ({
   ...spec,

@@ -273,7 +273,13 @@ const cases: Record<
       timesOf.trixie,
       '<meta_attributes id="m"><nvpair id="m-s" name="resource-stickiness" value="5"/></meta_attributes>',
     ),
-    args: undefined,
+    args: {
+      monitorInterval: "60s",
+      ipMonitorInterval: "10s",
+      timeouts: { monitor: "100s" },
+      meta: { "resource-stickiness": 5 },
+      ids: { ip: "vip", service: "postfix", group: "mail" },
+    },
   },
   "with one other id": {
     resources: `<group id="smtp-stack">${ip}${primitive("postfix", "systemd:postfix", { monitor: "30s" })}</group>`,
@@ -502,8 +508,7 @@ test("a stack and its health check are chosen together, by the id of either", ()
 });
 
 test("the health check of a group that is no SmtpStack is declared by its objects", () => {
-  const sticky = `<meta_attributes id="m"><nvpair id="m-s" name="resource-stickiness" value="1"/></meta_attributes>`;
-  const resources = group(sticky, ip, service("systemd:postfix"));
+  const resources = group(ip, service("systemd:postfix", "30s", { priority: 1 }));
   const all = written(joined({ ...cold, resources }, check()), ["smtp-stack"]);
   assert.deepEqual(
     all.map(({ className }) => className),

@@ -49,12 +49,13 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjec
     const address = cib.primitives.get(`${name}_ip`);
     if (name === undefined || !service || !address?.isAlone) return [];
     const bindings = desiredStandbyConstraints([address.id], clone);
+    const stackMeta = toTypedValues(withoutOperatorMeta(address).declarable);
     const matchesSmtpStack =
       clone === hotStandbyCloneId(content) &&
-      isDeepStrictEqual(toTypedValues(meta), { interleave: true }) &&
+      isDeepStrictEqual(toTypedValues(meta), { interleave: true, ...stackMeta }) &&
       service.agent.startsWith("systemd:postfix") &&
       isDeepStrictEqual(toTypedValues(service.meta), hotStandbyMeta) &&
-      Object.keys(address.meta).length === 0 &&
+      isDeepStrictEqual(toTypedValues(address.meta), stackMeta) &&
       bindings.every(isInCib);
     const [addressCandidate, serviceCandidate] = [address, service].map((primitive) =>
       asMember(cib, primitive, agentActions),
@@ -84,14 +85,14 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjec
         ids: [...members, clone, ...requires.map(hotStandbyCloneId), ...constraints.map(({ id }) => id)],
         anchor: clone,
         declarations: [
-          fitDeclaration(address.id, [withInputs(addressCandidate, { group })]),
+          fitDeclaration(address.id, [withInputs(addressCandidate, { group, meta: stackMeta })]),
           ...networkMembers.map((id) => convertPrimitive(cib, { ...cib.primitives.get(id)!, group }, agentActions)),
           ...required,
           fitDeclaration(content, [withInputs(serviceCandidate, { group, ...hotInputs })]),
           fitDeclaration(group, [
             {
               kind: "resourceGroup",
-              inputs: { members, requires, networkMembers, standby },
+              inputs: { members, requires, networkMembers, standby, meta: stackMeta },
               left: describeUndeclaredParts(cloneResource),
             },
           ]),

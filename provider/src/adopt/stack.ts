@@ -161,25 +161,37 @@ function toSmtpStackInputs(
   check: AdoptedHealthCheck | undefined,
   network: readonly string[],
 ): Inputs | undefined {
-  const { ip, cidrNetmask, nic, monitorInterval: addressInterval, ...otherAddressInputs } = address.inputs;
+  const {
+    ip,
+    cidrNetmask,
+    nic,
+    monitorInterval: addressInterval,
+    meta: addressMeta,
+    ...otherAddressInputs
+  } = address.inputs;
   const { unit, followWrapper, monitorInterval, timeouts, ...otherServiceInputs } = service.inputs;
   const {
     members,
     standby,
     listeningPorts,
+    meta,
     everyNode = [],
     ...otherGroupInputs
   } = group.inputs as {
     members: readonly string[];
     standby?: string;
+    meta?: object;
     everyNode?: readonly string[];
     listeningPorts?: readonly number[];
   };
   const common = { group: group.id };
+  // The address has the meta attributes of the group if `standby` is set.
+  const declaredStandby = standby ?? (addressMeta === undefined ? undefined : "cold");
   const serviceIndex = members.indexOf(service.id);
   const isExpressible =
     cidrNetmask !== undefined &&
     isDeepStrictEqual(otherAddressInputs, common) &&
+    isDeepStrictEqual(addressMeta, declaredStandby && meta) &&
     isDeepStrictEqual(otherServiceInputs, {
       ...common,
       ...(check ? { reportCrashes: true } : {}),
@@ -206,7 +218,8 @@ function toSmtpStackInputs(
       cidrNetmask,
       nic,
       unit: followWrapper === true ? undefined : unit,
-      standby,
+      standby: declaredStandby,
+      meta,
       monitorInterval,
       ipMonitorInterval: addressInterval === monitorInterval ? undefined : (addressInterval ?? defaultMonitorInterval),
       timeouts,
