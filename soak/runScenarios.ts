@@ -7,6 +7,7 @@ import { runFiles, type FileResult } from "../harness/runner/run";
 import { findTests, filesNamedBy } from "../harness/runner/select";
 import { abortOnSignals } from "../harness/runner/signals";
 import { summarize } from "../harness/runner/summary";
+import { usage } from "./arguments";
 
 const timeout = 120 * 60_000;
 
@@ -14,12 +15,17 @@ const timeout = 120 * 60_000;
 export async function runScenarios(args: readonly string[]): Promise<number> {
   const { values, positionals } = parseArgs({
     args: [...args],
-    options: { suite: { type: "string" } },
+    options: { suite: { type: "string" }, help: { type: "boolean", short: "h" } },
     allowPositionals: true,
   });
+  const scenarios = findTests(REPO, "soak/scenarios");
+  if (values.help) {
+    console.log([usage, "", "The scenarios:", ...scenarios.map((file) => `  ${file}`)].join("\n"));
+    return 0;
+  }
   const { suite } = values;
   if (suite !== undefined && !suites.some((name) => name === suite)) throw new Error(`"${suite}" is not a suite.`);
-  const files = filesNamedBy(findTests(REPO, "soak/scenarios"), positionals);
+  const files = filesNamedBy(scenarios, positionals);
   process.chdir(REPO);
   process.env.PACEMAKER_EVERY_SUITE = "1";
   process.env.PACEMAKER_TEST_SUITE = suite ?? "";
