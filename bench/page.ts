@@ -5,16 +5,13 @@ import { suites, type Suite } from "../lab";
 import { parts, type Part } from "./arguments";
 import { costFigure, costMeasures, costPrograms } from "./costFigures";
 import { formationFigures } from "./formationFigures";
-import { intakeFaults, intakeFigure } from "./intakeFigures";
 import { describeMachine } from "../harness/figures/machine";
 import { shown, type Figures } from "./measure";
 import { keepalivedHead, keepalivedRows } from "./keepalived/table";
-import { moveFigure, moveMeasures } from "./movesFigures";
-import { columns, outageRows, shortTimeoutsFigure, tokenFigure } from "./outages";
-import { costRatios, ratios, replicationRatios, sizeRatios, type Derived } from "./ratios";
+import { shortTimeoutsFigure } from "./outages";
+import { costRatios, ratios, replicationRatios, type Derived } from "./ratios";
 import { deadNodes, replicationFigure } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
-import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
 import { table } from "../harness/figures/table";
 
 export const pageFile = join(__dirname, "../docs/measurements.md");
@@ -45,16 +42,8 @@ export async function fillPage(page: string, figures: FiguresBySuite): Promise<s
 function tablesOf(all: FiguresBySuite): Record<string, string> {
   const figures = all.bookworm;
   return {
-    failover: outageTables(all),
     timeouts: shortTimeoutsTable(all),
-    token: mediansTable(
-      figures,
-      ["corosync's defaults", "seconds"],
-      [["token and consensus timeouts together", tokenFigure]],
-    ),
     requires: requiresTable(figures),
-    intake: intakeTable(figures),
-    moves: movesTable(figures),
     keepalived: measuredTable(keepalivedHead, keepalivedRows(figures)),
     replication: replicationTable(figures),
     smtp: smtpTables(figures),
@@ -64,19 +53,8 @@ function tablesOf(all: FiguresBySuite): Record<string, string> {
     clusters: clustersTable(figures),
     safety: safetyTable(figures),
     preview: previewTable(figures),
-    size: sizeTable(figures),
     runs: runsTables(all),
   };
-}
-
-/** One table for each Debian release that was measured, so that the figures of a table come from one run. */
-function outageTables(all: FiguresBySuite): string {
-  const tables = suites.flatMap((suite) => {
-    const rows = outageRows(all[suite]);
-    const head = [`outage in seconds, ${releases[suite]}`, ...columns];
-    return rows.length > 0 ? [measuredTable(head, rows)] : [];
-  });
-  return tables.join("\n\n") || notMeasured;
 }
 
 function shortTimeoutsTable(all: FiguresBySuite): string {
@@ -103,22 +81,6 @@ function requiresTable(figures: Figures): string {
       ["outage with `everyNode`", cold.everyNode, undefined],
     ],
   );
-}
-
-function movesTable(figures: Figures): string {
-  const rows = moveMeasures.map((measure): Row => [
-    measure,
-    ...(["cold", "hot"] as const).flatMap((standby) =>
-      [false, true].map((isGraceful) => moveFigure(standby, isGraceful, measure)),
-    ),
-  ]);
-  const head = ["seconds, or errors", "cold", "cold, graceful", "hot", "hot, graceful"];
-  return mediansTable(figures, head, rows);
-}
-
-function intakeTable(figures: Figures): string {
-  const rows = intakeFaults.map((fault): Row => [fault, intakeFigure("cold", fault), intakeFigure("hot", fault)]);
-  return mediansTable(figures, ["seconds until a message is accepted", "cold", "hot"], rows);
 }
 
 function replicationTable(figures: Figures): string {
@@ -245,19 +207,6 @@ function previewTable(figures: Figures): string {
       row("300 new addresses", "preview of 300", ratios.preview),
       row("300 changed addresses", "preview of 300 changes", ratios.previewChanges),
     ],
-  );
-}
-
-function sizeTable(figures: Figures): string {
-  const sizes = [smallSize, largeSize];
-  return mediansTable(
-    figures,
-    ["CPU time, seconds", ...sizes.map((size) => `${size} primitives`), "ratio"],
-    sizeCommands.map((command, index) => [
-      `\`${command}\``,
-      ...sizes.map((size) => sizeFigure(command, size)),
-      sizeRatios[index],
-    ]),
   );
 }
 

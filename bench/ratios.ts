@@ -91,16 +91,24 @@ export const moveRatios: readonly Derived[] = (["cold", "hot"] as const).flatMap
   ),
 ]);
 
-/** In the order of `takeoverOutages`. keepalived has no DC, so each power cut is compared with its only one. */
-export const keepalivedRatios: readonly Derived[] = takeoverOutages.map((outage) =>
-  ratio(
-    `${outage}, our fast values over keepalived's defaults`,
-    takeoverFigure("our fast values", outage),
-    takeoverFigure("keepalived", outage.startsWith("power cut") ? "power cut" : outage),
+/** keepalived has no DC, so each power cut is compared with its only one. */
+const keepalivedRatios: readonly Derived[] = (
+  [
+    ["our defaults", "keepalived"],
+    ["our fast values", "fast keepalived"],
+    ["our fast values", "keepalived"],
+  ] as const
+).flatMap(([ours, theirs]) =>
+  takeoverOutages.map((outage) =>
+    ratio(
+      `${outage}, ${ours} over ${theirs}`,
+      takeoverFigure(ours, outage),
+      takeoverFigure(theirs, outage.startsWith("power cut") ? "power cut" : outage),
+    ),
   ),
 );
 
-export const sizeRatios: readonly Derived[] = sizeCommands.map((command) =>
+const sizeRatios: readonly Derived[] = sizeCommands.map((command) =>
   ratio(
     `CPU time of \`${command}\`, ${largeSize} primitives over ${smallSize}`,
     sizeFigure(command, largeSize),

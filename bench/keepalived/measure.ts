@@ -36,8 +36,8 @@ export async function measureKeepalived(
   await onNewMachines(suite, async (machines) => {
     const lab = await addServiceNetwork(machines);
     await installKeepalived(lab);
-    await measure(lab, await keepalivedContender(lab, "keepalived", 1));
-    await measure(lab, await keepalivedContender(lab, "fast keepalived", 0.1));
+    await measure(lab, await keepalivedContender(lab, "keepalived", { advertSeconds: 1, checkSeconds: 2 }));
+    await measure(lab, await keepalivedContender(lab, "fast keepalived", { advertSeconds: 0.1, checkSeconds: 1 }));
   });
   return failures;
 }

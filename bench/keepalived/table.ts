@@ -1,16 +1,17 @@
 /** The table of the comparison with keepalived. */
 import { contenderNames, takeoverFigure, takeoverMeasures } from "../keepalivedFigures";
-import { shown, type Figures } from "../measure";
-import { keepalivedRatios } from "../ratios";
+import type { Figures } from "../measure";
 
-export const keepalivedHead = ["seconds, or errors", ...contenderNames, "ratio"];
+export const keepalivedHead = ["seconds, or errors", ...contenderNames];
+
+/** The rounds differ by more than a third digit, and the client connects every 25 ms. */
+export const withTwoDigits = (value: number): string => value.toFixed(value >= 9.95 || Number.isInteger(value) ? 0 : 1);
 
 /** A row of which nothing was measured is left out. */
 export function keepalivedRows(figures: Figures): string[][] {
-  return takeoverMeasures.flatMap((measure, index) => {
+  return takeoverMeasures.flatMap((measure) => {
     const medians = contenderNames.map((contender) => figures.median(takeoverFigure(contender, measure)));
     if (medians.every((value) => value === undefined)) return [];
-    const ratio = keepalivedRatios[index]?.measured(figures)?.toFixed(2) ?? "-";
-    return [[measure, ...medians.map((value) => (value === undefined ? "-" : shown(value))), ratio]];
+    return [[measure, ...medians.map((value) => (value === undefined ? "-" : withTwoDigits(value)))]];
   });
 }

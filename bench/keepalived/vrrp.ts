@@ -8,7 +8,12 @@ import { serviceInterface } from "../../lab/serviceNetwork";
 import type { ContenderName } from "../keepalivedFigures";
 import type { Contender } from "./contender";
 
-const checkSeconds = 2;
+interface Timing {
+  readonly advertSeconds: number;
+  /** The interval and the timeout of the check. */
+  readonly checkSeconds: number;
+}
+
 const checkScript = "/usr/local/sbin/smtp-greets";
 /** The check and keepalived create these files, so that the bench can wait for them. */
 const checkedFile = "/run/smtp-checked";
@@ -19,7 +24,7 @@ exec 3<>/dev/tcp/127.0.0.1/25 && read -r greeting <&3 && [[ $greeting == 220* ]]
 printf 'QUIT\\r\\n' >&3
 : >${checkedFile}`;
 
-const configuration = (lab: Lab, priority: number, advertSeconds: number): string => `global_defs {
+const configuration = (lab: Lab, priority: number, { advertSeconds, checkSeconds }: Timing): string => `global_defs {
   vrrp_version 3
   enable_script_security
   script_user root
@@ -27,7 +32,7 @@ const configuration = (lab: Lab, priority: number, advertSeconds: number): strin
 vrrp_script smtp {
   script "${checkScript}"
   interval ${checkSeconds}
-  timeout 2
+  timeout ${checkSeconds}
   fall 2
 }
 vrrp_instance smtp {
@@ -66,11 +71,12 @@ export async function installKeepalived(lab: Lab): Promise<void> {
 }
 
 /** Configures the nodes with the priorities 200, 150 and 100. Each fault hits the first node. */
-export async function keepalivedContender(lab: Lab, name: ContenderName, advertSeconds: number): Promise<Contender> {
+export async function keepalivedContender(lab: Lab, name: ContenderName, timing: Timing): Promise<Contender> {
+  const { advertSeconds, checkSeconds } = timing;
   const [first = "", ...others] = lab.nodes.map((node) => node.name);
   await onEveryNode(lab, "systemctl stop keepalived");
   for (const [index, node] of lab.nodes.entries()) {
-    const text = configuration(lab, 200 - 50 * index, advertSeconds);
+    const text = configuration(lab, 200 - 50 * index, timing);
     await sh(lab, node.name, writeFile("/etc/keepalived/keepalived.conf", text));
   }
   const start = (node: string): Promise<string> =>

@@ -61,15 +61,15 @@ test("measuring a part again replaces its figures and keeps the other parts", as
 });
 
 test("a new measurement reaches the page with its command, date and load", async () => {
-  const bookworm = measure(new Figures(), "drill", {
-    "outage: cold, standby": [3.5, 2.25, 9],
-    "outage: hot, standby": [0.75, 0.25, 0.6],
+  const bookworm = measure(new Figures(), "keepalived", {
+    [takeoverFigure("our cold standby", "planned move")]: [3.5, 2.25, 9],
+    [takeoverFigure("keepalived", "planned move")]: [0.75, 0.25, 0.6],
   });
   const filled = await fillPage(page, { bookworm, trixie: new Figures() });
   const text = filled.replace(/ +/g, " ");
   for (const row of [
-    "| `standby`: a planned failover | 3.50 | - | 0.60 | - |",
-    "| `--only drill --rounds 3` | 2030-01-02 | 0.1, 1.5 |",
+    "| planned move | 3.5 | - | 0.6 | - | - |",
+    "| `--only keepalived --rounds 3` | 2030-01-02 | 0.1, 1.5 |",
   ])
     assert.ok(text.includes(row), `${row} is missing in:\n${filled}`);
 });
@@ -82,29 +82,15 @@ describe("the outages", () => {
     "outage: hot with healthCheck, hang": [12.5, 30, 11],
     "outage: hot with the shortest healthCheck, hang": [3.5, 4.5, 6],
   });
-  const filled = async (trixie = new Figures()) => (await fillPage(page, { bookworm, trixie })).replace(/ +/g, " ");
 
-  test("have one table, in which a hang that nothing noticed is no figure", async () => {
-    const text = await filled();
+  test("have one table, in which a hang that nothing noticed is no figure", () => {
+    const text = tables(bookworm).replace(/ +/g, " ");
     for (const row of [
-      "| outage in seconds, Debian 12 | cold | cold with healthCheck | hot | hot with healthCheck |",
+      "| seconds without a greeting | cold | cold with healthCheck | hot | hot with healthCheck |",
       "| `hang`: Postfix is suspended | no failover in 40 s | 35.50 | no failover in 40 s | 12.50 |",
       "| `hang`, shortest settings | - | - | - | 4.50 |",
     ])
       assert.ok(text.includes(row), `${row} is missing in:\n${text}`);
-    assert.match(
-      tables(bookworm),
-      /^\| `hang`: .* \| no failover in 40 s \| 35.50 +\| no failover in 40 s \| 12.50 +\|$/m,
-    );
-  });
-
-  test("of Debian 13 are shown only if that release was measured with these stacks", async () => {
-    const withFigure = (name: string) => filled(measure(new Figures(), "drill", { [name]: [77.25] }));
-    assert.doesNotMatch(await withFigure("drill: cold, kill"), /77\.25|seconds, Debian 13/);
-    assert.match(
-      await withFigure("outage: cold, kill"),
-      /seconds, Debian 13 .*\n.*\n\| `kill`: .* \| 77.25 \| - \| - \| - \|\n/,
-    );
   });
 
   test("are measured in three rounds, unless --rounds is given", () => {
@@ -123,7 +109,7 @@ test("a failover with `requires` on every node is compared with one without `req
   assert.deepEqual(storedRatios(figures), [1.5]);
 });
 
-test("each power cut with our fast values is compared with that of keepalived's defaults", () => {
+test("defaults are compared with keepalived's defaults, and fast values with its fast ones", () => {
   const figures = measure(new Figures(), "keepalived", {
     [takeoverFigure("keepalived", "power cut")]: [4],
     [takeoverFigure("fast keepalived", "power cut")]: [0.5],
@@ -135,9 +121,11 @@ test("each power cut with our fast values is compared with that of keepalived's 
   });
   const printed = tables(figures).replace(/ +/g, " ");
   for (const row of [
-    "| power cut | 4 | 0.50 | 8 | 1 | 0.25 |",
-    "| power cut, active DC | - | - | - | 2 | 0.50 |",
-    "| move under load, errors | 10 | - | - | 0 | - |",
+    "| power cut | - | 8 | 4 | 1 | 0.5 |",
+    "| power cut, our defaults over keepalived | 2 |",
+    "| power cut, active DC, our fast values over fast keepalived | 4 |",
+    "| power cut, our fast values over keepalived | 0.25 |",
+    "| move under load, errors | - | - | 10 | 0 | - |",
   ])
     assert.ok(printed.includes(row), `${row} is missing in:\n${printed}`);
 });
