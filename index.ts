@@ -10,6 +10,7 @@ const smtp = new pacemaker.SmtpStack("smtp", {
   healthCheck: { acceptsMail: true, network: true },
   gracePeriod: "10s",
   autoDrain: true,
+  meta: { "resource-stickiness": 100 },
   nic: config.get("nic"),
   unit: config.get("unit"),
   monitorInterval: config.get("monitorInterval"),

@@ -14,11 +14,14 @@ interface Fencing {
 const config = new pulumi.Config();
 const device = config.getBoolean("withoutFencing") ? undefined : config.requireObject<Fencing>("fencing");
 const fast = config.getBoolean("fastTakeover") ? fastTakeover : undefined;
+const packages = config.getObject<string[]>("packages") ?? [];
+const main = config.getObject<Record<string, string>>("postfix");
+const tls = config.getSecretObject<{ key: string; cert: string }>("tls");
 
 // The hosts come from `pacemaker:connection`. A program that creates the machines passes their addresses instead.
 const cluster = new pacemaker.Cluster("mail", {
   trustOnFirstUse: true,
-  packages: ["postfix", "nftables", ...(device ? [device.package] : [])],
+  packages: ["postfix", "nftables", ...(device ? [device.package] : []), ...packages],
   ...fast?.cluster,
 });
 const { connection } = cluster;
@@ -44,6 +47,8 @@ const smtp = new pacemaker.SmtpStack(
     healthCheck: { acceptsMail: true, network: true },
     gracePeriod: "10s",
     autoDrain: true,
+    meta: { "resource-stickiness": 100 },
+    postfix: main || tls ? { main, tls } : undefined,
     ...fast?.stack,
   },
   { dependsOn: fencing },

@@ -3,7 +3,7 @@ import * as pacemaker from "pulumi-pacemaker";
 
 const config = new pulumi.Config();
 
-// Two Postfixes in one queue destroy it. That a node which is not heard of does not write to it any more is known once it is fenced.
+// Two Postfixes in one queue destroy it. Only fencing proves that a lost node no longer writes to it.
 const power = new pacemaker.StonithDevice("power", {
   agent: config.require("fenceAgent"),
   options: config.requireSecretObject<Record<string, string | number | boolean>>("fenceOptions"),
@@ -15,10 +15,6 @@ const fencing = new pacemaker.ClusterProperties(
   { dependsOn: power },
 );
 
-// When a failed node returns, the group stays where it is.
-const stay: pulumi.ResourceTransformation = ({ name, props, opts }) =>
-  name === "mail-stack" ? { props: { ...props, meta: { "resource-stickiness": 100 } }, opts } : undefined;
-
 const mail = new pacemaker.SmtpStack(
   "mail",
   {
@@ -27,18 +23,20 @@ const mail = new pacemaker.SmtpStack(
     healthCheck: { network: true },
     gracePeriod: "10s",
     autoDrain: true,
+    // When a failed node returns, the stack stays where it is.
+    meta: { "resource-stickiness": 100 },
     spool: {
       device: config.require("device"),
       fstype: config.require("fstype"),
       options: config.require("mountOptions"),
     },
-    // With these ids, the stack takes over the group of an earlier version of this example while it runs.
+    // The ids in the cluster are optional. They let a stack take over a group that runs already.
     ids: { service: "mail_postfix", group: "mail" },
     // A destroy leaves queued mail in the export, and is not refused because of it.
     strandedMail: "leave",
   },
   // The spool is refused without fencing. A destroy stops the stack while the cluster can still fence.
-  { dependsOn: fencing, transformations: [stay] },
+  { dependsOn: fencing },
 );
 
 export const activeNode = mail.activeNode;

@@ -2,13 +2,16 @@ import * as pulumi from "@pulumi/pulumi";
 import * as pacemaker from "pulumi-pacemaker";
 
 const config = new pulumi.Config();
+const packages = config.getObject<string[]>("packages") ?? [];
+const main = config.getObject<Record<string, string>>("postfix");
+const tls = config.getSecretObject<{ key: string; cert: string }>("tls");
 
 // The two nodes come from `pacemaker:connection`. The third machine has the same login.
 const login = new pulumi.Config("pacemaker").requireSecretObject<pacemaker.Connection>("connection");
 
 const cluster = new pacemaker.Cluster("mail", {
   trustOnFirstUse: true,
-  packages: ["postfix", "drbd-utils", "nftables"],
+  packages: ["postfix", "drbd-utils", "nftables", ...packages],
   quorumDevice: {
     connection: { hosts: [config.require("quorumDevice")], privateKey: login.privateKey },
     // The watchdog's timeout follows these, and is 8 s instead of 35 s.
@@ -23,8 +26,10 @@ const smtp = new pacemaker.SmtpStack("smtp", {
   ip: config.require("ip"),
   cidrNetmask: config.requireNumber("cidrNetmask"),
   healthCheck: { acceptsMail: true, network: true },
-  gracePeriod: "10s",
+  gracePeriod: config.get("gracePeriod"),
   autoDrain: true,
+  meta: { "resource-stickiness": 100 },
+  postfix: main || tls ? { main, tls } : undefined,
   spool: { replicate: config.require("disk") },
 });
 

@@ -13,6 +13,8 @@ const smtp = new pacemaker.SmtpStack("smtp", {
   gracePeriod: "10s",
   // The cluster delivers the mail that waits on a passive node.
   autoDrain: true,
+  // When a failed node returns, the stack stays where it is.
+  meta: { "resource-stickiness": 100 },
 });
 
 export const activeNode = smtp.activeNode;

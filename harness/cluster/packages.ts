@@ -1,20 +1,20 @@
 /** Installs a Debian package on a lab's node. The lab has no route to a mirror, so the packages are cached here. */
-import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { basePath, execOnNode, type Lab, type Suite } from "../../lab";
 import { mirrorAmong } from "../../lab/base";
 import { run } from "../../lab/command";
 import { withLock } from "../../lab/lock";
 import { cacheRoot, nodePaths } from "../../lab/paths";
+import { bareRecipe, packageSource } from "../../lab/recipes";
 
 const timeoutMs = 600_000;
 
 /** Downloads the packages, with the dependencies that the base lacks, into `folder`. */
-async function download(suite: Suite, names: readonly string[], folder: string): Promise<void> {
+async function download(suite: Suite, base: string, names: readonly string[], folder: string): Promise<void> {
   const format = "$(ORIGIN)|$(LABEL)|$(COMPONENT)|$(SITE)";
   const [mirror] = mirrorAmong(await run(["apt-get", "indextargets", "--format", format, "Created-By: Packages"]));
   if (mirror === undefined) throw new Error(`apt knows no mirror of Debian on this machine. Run "apt-get update".`);
-  const base = basePath(suite);
   const work = mkdtempSync(`${folder}-unfinished-`);
   try {
     const keyring = join(base, "usr/share/keyrings/debian-archive-keyring.gpg");
@@ -41,6 +41,25 @@ async function download(suite: Suite, names: readonly string[], folder: string):
   }
 }
 
+async function cachedFolder(suite: Suite, base: string, names: readonly string[]): Promise<string> {
+  const folder = join(cacheRoot(), `${names.join("+")}-${basename(base)}`);
+  await withLock("_packages", async () => (existsSync(folder) ? undefined : download(suite, base, names, folder)), {
+    timeoutMs,
+  });
+  return folder;
+}
+
+/** Adds packages to the package source of a bare machine, and installs none. */
+export async function offerPackages(lab: Lab, node: string, names: readonly string[]): Promise<void> {
+  const folder = await cachedFolder(lab.suite, basePath(lab.suite, bareRecipe), names);
+  // apt would read the escaped colon of an epoch as part of a URI.
+  for (const file of readdirSync(folder).filter((name) => name.endsWith(".deb")))
+    cpSync(join(folder, file), join(nodePaths(lab.name, node).root, packageSource, "more", file.replace("%3a", "_")));
+  const script = `cd ${packageSource}; apt-ftparchive packages more >>Packages; apt-get update`;
+  const { code, stderr } = await execOnNode(lab, node, ["/bin/sh", "-ec", script], { timeoutMs });
+  if (code !== 0) throw new Error(`The package source of ${node} could not be extended: ${stderr}`);
+}
+
 /**
  * @param packages one package, or several that are installed together
  * @param then a shell command that runs on the node after the installation
@@ -53,10 +72,7 @@ export async function installPackage(
 ): Promise<void> {
   const names = [packages].flat();
   const name = names.join("+");
-  const folder = join(cacheRoot(), `${name}-${basename(basePath(lab.suite))}`);
-  await withLock("_packages", async () => (existsSync(folder) ? undefined : download(lab.suite, names, folder)), {
-    timeoutMs,
-  });
+  const folder = await cachedFolder(lab.suite, basePath(lab.suite), names);
   cpSync(folder, join(nodePaths(lab.name, node).root, "root", name), { recursive: true });
   const install = `DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends -o Dpkg::Options::=--force-unsafe-io /root/${name}/*.deb`;
   const { code, stderr } = await execOnNode(lab, node, ["/bin/sh", "-ec", `${install}; ${then}`], { timeoutMs });

@@ -21,7 +21,8 @@ export const STANDARD_CLUSTER_TESTS: readonly string[] = [
 ].map((name) => `tests/cluster/${name}.test.ts`);
 
 /** The folders with the longest files. They start first, so that no lane is left alone with a long file at the end. */
-const hasLongFiles = (file: string): boolean => /^tests\/cluster\/(examples|formation|life|postfix)\b/.test(file);
+const hasLongFiles = (file: string): boolean =>
+  /^tests\/cluster\/(examples|formation|life|postfix|production)\b/.test(file);
 
 /** The file that runs the unit tests. */
 export const UNIT_SUITE = "scripts/testing/unitSuite.ts";

@@ -55,6 +55,7 @@ describe("examples/smtp-stack", () => {
       resourceId: "smtp-stack",
       members: ["smtp_ip", "smtp_service"],
       listeningPorts: [25],
+      meta: { "resource-stickiness": 100 },
     });
     assert.deepEqual(group.after.sort(), [
       "smtp-smtp_agents",

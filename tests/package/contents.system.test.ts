@@ -60,7 +60,7 @@ test("the package has the code, the manual and the examples, and nothing else", 
   const wanted = [
     /^(README\.md|CHANGELOG\.md|CONTRIBUTING\.md|LICENSE|(lab|soak)\/README\.md)$/,
     /^(package\.json|schema\.json|pulumi-resource-pacemaker)$/,
-    /^(bin|plugin|docs|examples)\//,
+    /^(bin|contrib|plugin|docs|examples)\//,
     /^bench\/(.*\.svg|(.*\/)?results\.json)$/,
   ];
   const tree = await workingTreeFiles();

@@ -1,0 +1,51 @@
+# The health check of an SmtpStack with acceptsMail publishes the node attribute CHECK_alerts once a minute.
+groups:
+  - name: mail
+    rules:
+      - alert: MailNotTaken
+        expr: probe_success{job="smtp"} == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} takes no mail."
+
+      - alert: MailNoStandby
+        # No other node could serve, the next loss of a vote ends the quorum, or Pacemaker is told not to act.
+        expr: |
+          count by (cluster) (
+            ha_cluster_pacemaker_node_attributes{name=~".+_alerts", value=~".*no-standby.*"}
+            or ha_cluster_corosync_quorum_votes{type="total_votes"}
+              <= ignoring (type) ha_cluster_corosync_quorum_votes{type="quorum"}
+            or ha_cluster_pacemaker_resources{agent=~"systemd:postfix.*|.*:IPaddr2", managed="false", status="active"} == 1
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The next failure in the cluster {{ $labels.cluster }} would be an outage."
+
+      - alert: MailStuck
+        expr: count by (cluster, node) (ha_cluster_pacemaker_node_attributes{name=~".+_alerts", value=~".*stuck-mail.*"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Mail does not leave {{ $labels.node }}."
+
+      - alert: MailCertificateExpires
+        expr: probe_ssl_earliest_cert_expiry{job="smtp"} - time() < 7 * 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires within 7 days."
+
+      - alert: MailNotWatched
+        expr: |
+          count by (cluster) (
+            up{job=~"smtp|pacemaker"} == 0
+            or ha_cluster_scrape_success{collector="pacemaker"} == 0
+            or ha_cluster_pacemaker_node_attributes{name=~".+_broken"}
+            or ha_cluster_pacemaker_resources{agent=~".*:pulumi-pacemaker:.*", clone!="", role="stopped"}
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "An exporter or an agent of the cluster {{ $labels.cluster }} does not run, so alerts may be missing."

@@ -1,0 +1,141 @@
+/** Each command of docs/production.md in its order, with the packed package, certbot, pebble and Prometheus. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { banner, freshMachines, onlyOn } from "../../../harness/cluster";
+import { underLoad } from "../../../harness/delivery/load";
+import { recipient } from "../../../harness/delivery/stack";
+import { missingAfter, startRelay } from "../../../harness/mail/relay";
+import { prepareLabs, startNode, stopNode, type Lab } from "../../../lab";
+import { waitUntil } from "../../../lab/wait";
+import { adminHost, Guide, monitoringHost, nodes, prepareMachines, runOn } from "./guide";
+import { startPebble } from "./pebble";
+
+async function activeNode(lab: Lab, asked = "node-01"): Promise<string> {
+  return (await runOn(lab, asked, "crm_resource --quiet --locate --resource smtp_ip")).trim();
+}
+
+/** Asserts that each node has certbot's certificate, and that clients get it. Returns its serial number. */
+async function deployedSerial(lab: Lab): Promise<string> {
+  const serial = "openssl x509 -noout -serial";
+  const issued = await runOn(lab, adminHost, `${serial} </etc/letsencrypt/live/mail.example.org/cert.pem`);
+  for (const node of nodes) assert.equal(await runOn(lab, node, `${serial} </etc/postfix/smtpd-cert.pem`), issued);
+  const client = `openssl s_client -starttls smtp -connect ${lab.floatingAddress}:25 </dev/null 2>/dev/null`;
+  assert.equal(await runOn(lab, adminHost, `${client} | ${serial}`), issued);
+  return issued;
+}
+
+/** Waits until Prometheus has scraped all four targets, and exactly these alerts fire. */
+async function awaitAlerts(lab: Lab, ...expected: string[]): Promise<void> {
+  const query = `promtool query instant -o json http://localhost:9090 'ALERTS{alertstate="firing"} and on () count(up) == 4 or absent(count(up) == 4)'`;
+  const look = async (): Promise<string | undefined> => {
+    const series = JSON.parse(await runOn(lab, monitoringHost, query)) as { metric: { alertname?: string } }[];
+    const firing = [...new Set(series.map(({ metric }) => metric.alertname ?? "no data"))].sort().join(", ");
+    return firing === expected.toSorted().join(", ") ? undefined : `it has [${firing}]`;
+  };
+  await waitUntil(`Prometheus to fire [${expected.join(", ")}]`, () => look().catch(String), {
+    timeoutMs: 360_000,
+    intervalMs: 3000,
+  });
+}
+
+for (const suite of onlyOn("bookworm"))
+  test(`the guide into production (${suite})`, async (t) => {
+    // The relay runs in the base of a cluster node.
+    await prepareLabs([suite], console.log);
+    const lab = await freshMachines(t, suite, "bare", 5);
+    await prepareMachines(lab);
+    const guide = new Guide(lab);
+    let relay = await startRelay(lab);
+    t.after(() => relay.stop());
+
+    async function withoutErrors(work: () => Promise<unknown>): Promise<void> {
+      const { errors, accepted } = await underLoad(lab, { recipient }, work);
+      assert.deepEqual(errors, []);
+      assert.deepEqual(await missingAfter(relay, accepted, 180_000), []);
+    }
+
+    await guide.makeProject();
+    for (let block = 0; block < 3; block += 1) await guide.follow("Configure the stack");
+    assert.match(await guide.follow("Deploy"), /^PACEMAKER OK - /m);
+
+    await t.test("a new and a renewed certificate reach every node, and no client sees an error", async () => {
+      await guide.follow("Certificates");
+      await startPebble(lab);
+      assert.match(await guide.follow("Certificates"), /~ 1 updated/);
+      const first = await deployedSerial(lab);
+      // certbot's timer has none of the shell's variables.
+      const renew = `systemd-run --wait --pipe ${guide.take("Renewal")}`;
+      await withoutErrors(async () => assert.match(await runOn(lab, adminHost, renew), /~ 1 updated/));
+      assert.notEqual(await deployedSerial(lab), first);
+    });
+
+    await t.test("a healthy cluster has no alert, and an expiring certificate has one", async () => {
+      await guide.follow("Alerts", monitoringHost);
+      await guide.follow("Alerts", monitoringHost);
+      const edit = (expression: string) =>
+        runOn(lab, monitoringHost, `sed -i '${expression}' /etc/prometheus/*.yml; systemctl restart prometheus`);
+      // From here on, alerts fire without their delay. The shifted clock makes the certificate 85 days old.
+      await edit("/^ *for: /d; s/evaluation_interval: 15s/evaluation_interval: 2s/; s/time()/(time() + 85 * 86400)/");
+      await awaitAlerts(lab, "MailCertificateExpires");
+      await edit("s/85 \\* 86400/0/");
+      await awaitAlerts(lab);
+    });
+
+    await t.test("stuck mail and a missing standby fire and clear", async () => {
+      const active = await activeNode(lab);
+      const bans = nodes.filter((node) => node !== active).map((node) => `pcs resource ban smtp_ip ${node}`);
+      await relay.stop();
+      await runOn(lab, active, `echo test | sendmail ${recipient}; ${bans.join("; ")}`);
+      try {
+        await awaitAlerts(lab, "MailNoStandby");
+        await runOn(lab, active, "pcs resource clear smtp_ip");
+        await awaitAlerts(lab, "MailStuck");
+      } finally {
+        relay = await startRelay(lab);
+      }
+      await runOn(lab, active, "postqueue -f");
+      await awaitAlerts(lab);
+    });
+
+    await t.test("a Postfix that greets but refuses mail, and maintenance, fire and clear", async () => {
+      const active = await activeNode(lab);
+      const maintenance = "crm_attribute --name maintenance-mode";
+      await runOn(
+        lab,
+        active,
+        `${maintenance} --update true; postconf smtpd_sender_restrictions=defer; postfix reload`,
+      );
+      await awaitAlerts(lab, "MailNotTaken", "MailNoStandby");
+      await runOn(lab, active, `postconf -X smtpd_sender_restrictions; postfix reload; ${maintenance} --delete`);
+      await awaitAlerts(lab);
+    });
+
+    await t.test("the drill and an update move the stack, and no client sees an error", async () => {
+      const before = await activeNode(lab);
+      await guide.follow("The first drill");
+      const active = await activeNode(lab);
+      assert.notEqual(active, before);
+      await withoutErrors(async () => {
+        await guide.follow("Monthly updates", active);
+        await guide.follow("Monthly updates", active);
+      });
+      assert.notEqual(await activeNode(lab), active);
+    });
+
+    await t.test("a dead node is fenced and reported, and another one takes mail", async () => {
+      const dead = await activeNode(lab);
+      const other = nodes.find((node) => node !== dead)!;
+      await stopNode(lab, dead);
+      await awaitAlerts(lab, "MailNoStandby", "MailNotWatched");
+      await runOn(lab, other, "crm_resource --wait");
+      assert.match(await runOn(lab, other, "pcs stonith history"), new RegExp(`reboot of ${dead} successful`));
+      assert.match(await banner(lab), /^220 mail\.example\.org/);
+      await startNode(lab, dead);
+      await awaitAlerts(lab);
+    });
+
+    await guide.follow("Remove the relay");
+    await guide.follow("Remove the relay");
+    for (const node of nodes) await runOn(lab, node, 'test -z "$(pidof corosync master)"');
+    assert.deepEqual(guide.blocks, []);
+  });

@@ -1,0 +1,85 @@
+/** Runs the commands of docs/production.md on a lab: three nodes, an admin host and a monitoring host. */
+import assert from "node:assert/strict";
+import { cpSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { fenceAgent, installFenceAgent } from "../../../harness/cluster/fenceAgent";
+import { offerPackages } from "../../../harness/cluster/packages";
+import { relayHost } from "../../../harness/mail/relay";
+import { ensurePulumi } from "../../../harness/pulumiCli";
+import { execOnNode, type Lab } from "../../../lab";
+import { nodePaths } from "../../../lab/paths";
+import { read } from "../../docs/pages";
+import { run, tarball } from "../../package/install";
+
+export const nodes = ["node-01", "node-02", "node-03"];
+export const adminHost = "node-04";
+export const monitoringHost = "node-05";
+
+/** What a reader replaces or answers. The lab's fence agent stands in for the power switch. */
+const replacements: [string | RegExp, string][] = [
+  ["PATH/TO", ".."],
+  ["[relay.example.org]:25", relayHost],
+  ["fence-agents", "openssh-client"],
+  ["fence_apc_snmp", fenceAgent.name],
+  ["fencing.options.ip", "fencing.options.switch"],
+  ["fencing.options.community", `fencing.options.password ${fenceAgent.password}`],
+  [/(plugs\["(.*)"\]') \d/g, "$1 $2"],
+  [/pulumi (up|destroy)|apt-get (install|upgrade)/g, "$& --yes"],
+];
+
+export const pathOn = (lab: Lab, host: string, path: string): string => join(nodePaths(lab.name, host).root, path);
+
+export async function runOn(lab: Lab, host: string, script: string): Promise<string> {
+  const start = "export HOME=/root DEBIAN_FRONTEND=noninteractive; mkdir -p ~/mail; cd ~/mail; exec 2>&1";
+  const { code, stdout } = await execOnNode(lab, host, ["bash", "-ec", `${start}\n${script}`], { timeoutMs: 1500_000 });
+  assert.equal(code, 0, `${script}\nfailed on ${host}:\n${stdout}`);
+  return stdout;
+}
+
+export class Guide {
+  /** The blocks of commands that have not run yet. */
+  readonly blocks = read("docs/production.md")
+    .split(/^#+ /m)
+    .flatMap((section) =>
+      [...section.matchAll(/(^ {4}.*\n)+/gm)].map(([text]) => ({ heading: section.split("\n")[0], text })),
+    );
+
+  constructor(private readonly lab: Lab) {}
+
+  /** Returns the next block, which must be below this heading. */
+  take(heading: string): string {
+    const block = this.blocks.shift();
+    assert.equal(block?.heading, heading);
+    return replacements.reduce((text, [from, to]) => text.replaceAll(from, to), block.text);
+  }
+
+  /** Runs the next block with the variables that the earlier ones have exported on that host. */
+  follow(heading: string, host = adminHost): Promise<string> {
+    return runOn(this.lab, host, `touch ~/exports; . ~/exports\n${this.take(heading)}export -p >~/exports`);
+  }
+
+  /** The lab has no route to npm's registry, so this block runs outside of it, in the admin host's folder. */
+  async makeProject(): Promise<void> {
+    const script = `export CC=false CXX=false npm_config_audit=false npm_config_prefer_offline=true\n`;
+    await run(pathOn(this.lab, adminHost, "root/mail"), "sh", "-ec", script + this.take("Make the project"));
+  }
+}
+
+/** Gives the machines what the guide lists as needed, and a source for its packages. */
+export async function prepareMachines(lab: Lab): Promise<void> {
+  const onAdminHost = (path: string): string => pathOn(lab, adminHost, path);
+  await installFenceAgent({ ...lab, nodes: lab.nodes.filter(({ name }) => nodes.includes(name)) });
+  for (const node of nodes) await offerPackages(lab, node, ["prometheus-hacluster-exporter", "snmp"]);
+  await offerPackages(lab, adminHost, ["certbot", "pebble", "curl"]);
+  await offerPackages(lab, monitoringHost, ["prometheus", "prometheus-blackbox-exporter"]);
+
+  const npm = join(realpathSync(join(dirname(process.execPath), "npx")), "../..");
+  cpSync(npm, onAdminHost("opt/npm"), { recursive: true, dereference: true });
+  cpSync((await ensurePulumi(console.log)).bin, onAdminHost("opt/bin"), { recursive: true, dereference: true });
+  cpSync(process.execPath, onAdminHost("opt/bin/node"));
+  for (const name of ["npm", "npx"]) symlinkSync(`../npm/bin/${name}-cli.js`, onAdminHost(`opt/bin/${name}`));
+  writeFileSync(onAdminHost("root/exports"), "export PATH=/opt/bin:$PATH npm_config_update_notifier=false\n");
+  cpSync(lab.privateKeyPath, onAdminHost("root/.ssh/id_ed25519"));
+  mkdirSync(onAdminHost("root/mail"));
+  await run("/", "cp", await tarball(onAdminHost("root")), pathOn(lab, monitoringHost, "root"));
+}

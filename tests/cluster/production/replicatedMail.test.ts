@@ -1,0 +1,39 @@
+/** examples/replicated-mail from its own files, on two virtual machines and a container that votes. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { onlyOn, succeeded } from "../../../harness/cluster";
+import { testLabName } from "../../../harness/cluster/labs";
+import { remarksOn } from "../../../harness/commands/command";
+import { exampleProject } from "../../../harness/examples/life";
+import { deliver, sendMessages } from "../../../harness/machines/mail";
+import { clusterNodes, otherNode, query, waitRedundant } from "../../../harness/machines/observe";
+import { openMachines, update } from "../../../harness/machines/project";
+import { labDown, resetsOf, secondDiskDevice, startNode, stopNode } from "../../../lab";
+
+for (const suite of onlyOn("bookworm"))
+  test(`examples/replicated-mail delivers the mail of a dead node (${suite})`, async (t) => {
+    const name = testLabName("machines");
+    await labDown(name);
+    t.after(() => labDown(name));
+    const { lab } = await openMachines({ name, suite }, console.log);
+    // softdog stands in for the machines' own watchdog.
+    for (const node of clusterNodes) await query(lab, node, "modprobe softdog; echo softdog >>/etc/modules");
+    const config = { ip: lab.floatingAddress, disk: secondDiskDevice, quorumDevice: lab.hosts[2]! };
+    const twoNodes = { ...lab, hosts: lab.hosts.slice(0, 2) };
+    const project = await exampleProject(t, twoNodes, { folder: "replicated-mail", config });
+
+    succeeded(await update(project));
+    const active = await waitRedundant(lab);
+    assert.deepEqual(await remarksOn(project), []);
+
+    const accepted = await sendMessages(lab, 10);
+    await stopNode(lab, active);
+    accepted.push(...(await sendMessages(lab, 1)));
+    assert.deepEqual(await deliver(lab, otherNode(active), accepted), []);
+    await startNode(lab, active);
+    assert.equal(await waitRedundant(lab), otherNode(active));
+    assert.deepEqual(resetsOf(lab, otherNode(active)), []);
+
+    succeeded(await project.destroy([], { timeoutSeconds: 900 }));
+    for (const node of clusterNodes) await query(lab, node, 'test -z "$(pidof corosync sbd master)"');
+  });
