@@ -128,8 +128,7 @@ export function declareHealthCheck(
       rule: deriveFromId(ids.check, (id) => healthCheckBanConstraint(id).rule),
       score: deriveFromId(ids.check, (id) => healthCheckBanConstraint(id).score),
     },
-    // It then shares a transaction with the other constraints of the agents.
-    { parent, dependsOn: [clone] },
+    { parent },
   );
   const preference = (id: string) => healthCheckPreference(id, spool?.replicate !== undefined);
   return (address, service) => [
