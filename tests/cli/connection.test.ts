@@ -198,6 +198,8 @@ test("reaches a node that has left the hosts of a Cluster, with its recorded key
       hostKeys: { "192.0.2.11": key, "192.0.2.12": key },
     });
   }
+  // The other commands keep the configured hosts, and use the recorded keys too.
+  assert.deepEqual(await findConnection(createCli(), {}), { ...connection, hostKeys: { "192.0.2.11": key } });
 });
 
 test("a recommended command repeats the connection options", () => {

@@ -27,6 +27,15 @@ test("nodes that differ only in their host names have no differences", () => {
   assert.deepEqual(found(), []);
 });
 
+test("Debian's placeholder certificate may differ, but not be missing", () => {
+  const path = "/etc/ssl/certs/ssl-cert-snakeoil.pem";
+  const own = (digit: string) => ({ files: { [path]: { sha256: digit.repeat(64), certificates: [] } } });
+  assert.deepEqual(found(own("1"), own("2"), own("3")), []);
+  assert.deepEqual(found(own("1"), own("2"), { files: { [path]: null } }), [
+    `${path}: Debian's placeholder on node-01, node-02; nothing on node-03`,
+  ]);
+});
+
 test("differences are reported per version, parameter, service and file, with the nodes", () => {
   const { main } = setup("node-02");
   assert.deepEqual(

@@ -192,16 +192,23 @@ function parseJson(text: string, source: string): unknown {
 async function readStackConnection(values: ConnectionValues, { withLeavingNodes }: FindOptions): Promise<unknown> {
   const configured = await runPulumiCli(values, ["config", "get", "pacemaker:connection", "--json"]);
   const inConfig = configured.problem === undefined ? parseConfigObject(configured.text) : undefined;
-  if (inConfig !== undefined && !withLeavingNodes) return inConfig;
+  if (hasAllHostKeys(inConfig) && !withLeavingNodes) return inConfig;
   const exported = await runPulumiCli(values, ["stack", "export", "--show-secrets"]);
   const resources = exported.problem === undefined ? parseOwnResources(exported.text) : [];
   const connection = inConfig ?? findConnectionInState(resources);
-  if (connection !== undefined) return withRecordedNodes(connection, resources);
+  if (connection !== undefined)
+    return withRecordedNodes(connection, resources, withLeavingNodes ?? inConfig === undefined);
   const problems = [...new Set([configured, exported].flatMap(({ problem }) => problem ?? []))];
   throw new UsageError(
     `no connection was found: give --host for each node, or run this in the folder of a Pulumi project whose stack has one` +
       (problems.length > 0 ? `.\nPulumi could not be queried: ${problems.join("\n")}` : ""),
   );
+}
+
+/** Otherwise the state may have keys that a `Cluster` has trusted on first use. */
+function hasAllHostKeys(connection: unknown): boolean {
+  const { hosts, hostKeys, knownHosts } = (connection ?? {}) as Partial<Connection>;
+  return knownHosts !== undefined || (Array.isArray(hosts) && hosts.every((host) => hostKeys?.[String(host)]));
 }
 
 interface ExportedResource {
@@ -220,7 +227,7 @@ function parseOwnResources(text: string): ExportedResource[] {
  * Adds the hosts and the host keys that a `Cluster` has recorded for the connection's cluster. A host that has left
  * `hosts` is a node until its removal has succeeded. Keys that the connection pins take precedence.
  */
-function withRecordedNodes(stored: unknown, resources: readonly ExportedResource[]): unknown {
+function withRecordedNodes(stored: unknown, resources: readonly ExportedResource[], addsHosts: boolean): unknown {
   if (hasTooManyJumpHosts(stored) || !connectionSchema.safeParse(stored).success) return stored;
   const connection = stored as Connection;
   const isAmong = (hosts: readonly string[], host: string): boolean =>
@@ -230,7 +237,9 @@ function withRecordedNodes(stored: unknown, resources: readonly ExportedResource
     .map(({ outputs }) => revealExportedSecrets(outputs ?? {}) as Partial<ClusterRecord>)
     .find(({ nodes }) => nodes?.some(({ host }) => isAmong(connection.hosts, host)));
   if (!record?.nodes) return stored;
-  const recorded = [...new Set(record.nodes.map(({ host }) => host))];
+  const recorded = [...new Set(record.nodes.map(({ host }) => host))].filter(
+    (host) => addsHosts || isAmong(connection.hosts, host),
+  );
   const keys = Object.entries(record.trustedKeys ?? {}).flatMap(([host, { key }]) =>
     key && recorded.includes(host) && !isAmong(Object.keys(connection.hostKeys ?? {}), host)
       ? [[host, key] as const]

@@ -102,15 +102,20 @@ export function describeSetupDifferences(
       (path) => path,
       ({ files }) =>
         Object.fromEntries(
-          Object.entries(files).flatMap(([path, file]) => (file ? [[path, JSON.stringify(file)] as const] : [])),
+          Object.entries(files).flatMap(([path, file]) =>
+            file ? [[path, isPlaceholder(path) ? "" : JSON.stringify(file)] as const] : [],
+          ),
         ),
-      (_, text) => describeFile(JSON.parse(text) as SetupFile),
+      (path, text) => (isPlaceholder(path) ? "Debian's placeholder" : describeFile(JSON.parse(text) as SetupFile)),
       // A per-node parameter may name a different file on each node, so compare a file only among the nodes that name
       // it. If any other parameter names different files, that parameter is reported as a difference.
       (path) => allNodes.filter((node) => intended.length === 0 || path in setups.get(node)!.files),
     ),
   ];
 }
+
+/** Debian makes this certificate and its key anew on each machine. No client can verify them, so any will do. */
+const isPlaceholder = (path: string): boolean => /^\/etc\/ssl\/\w+\/ssl-cert-snakeoil\.(pem|key)$/.test(path);
 
 /** Whether a value may appear in a message. A `static:` or `inline:` table in the value may contain a password. */
 function isSafeToPrint(value: string): boolean {

@@ -32,10 +32,11 @@ for (const suite of onlyOn(recording.cluster.suite))
       const processes = () => query(lab, active, "pidof master corosync");
       const before = await processes();
       const { steps } = succeeded(await update(project, ["--refresh"]));
-      assert.deepEqual(
-        steps.filter((step) => !/^(same|refresh|update) /.test(step)),
-        ["create smtp-smtp_check-preferred"],
-      );
+      assert.deepEqual(steps.filter((step) => !/^(same|refresh|update) /.test(step)).sort(), [
+        "create smtp-smtp_agents",
+        "create smtp-smtp_check-preferred",
+        "delete smtp-smtp_check_agent",
+      ]);
       assert.equal(await processes(), before);
     });
 
