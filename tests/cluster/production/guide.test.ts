@@ -72,8 +72,9 @@ for (const suite of onlyOn("bookworm"))
     await t.test("a healthy cluster has no alert, and an expiring certificate has one", async () => {
       await guide.follow("Alerts", monitoringHost);
       await guide.follow("Alerts", monitoringHost);
+      await awaitAlerts(lab);
       const edit = (expression: string) =>
-        runOn(lab, monitoringHost, `sed -i '${expression}' /etc/prometheus/*.yml; systemctl restart prometheus`);
+        runOn(lab, monitoringHost, `sed -i '${expression}' /etc/prometheus/*.yml; systemctl reload prometheus`);
       // From here on, alerts fire without their delay. The shifted clock makes the certificate 85 days old.
       await edit("/^ *for: /d; s/evaluation_interval: 15s/evaluation_interval: 2s/; s/time()/(time() + 85 * 86400)/");
       await awaitAlerts(lab, "MailCertificateExpires");
