@@ -8,7 +8,7 @@ import { docs, examples, pages, read } from "./pages";
 /** What the package contains besides its code. A link to anything else is dead in an installed package. */
 const packed = [
   /^(README\.md|CHANGELOG\.md|CONTRIBUTING\.md|LICENSE|(lab|soak)\/README\.md)$/,
-  /^(docs|examples)(\/|$)/,
+  /^(contrib|docs|examples)(\/|$)/,
   /^bench\/(.+\.svg|(.+\/)?results\.json)$/,
 ];
 

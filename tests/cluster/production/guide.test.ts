@@ -28,8 +28,11 @@ async function deployedSerial(lab: Lab): Promise<string> {
 async function awaitAlerts(lab: Lab, ...expected: string[]): Promise<void> {
   const query = `promtool query instant -o json http://localhost:9090 'ALERTS{alertstate="firing"} and on () count(up) == 4 or absent(count(up) == 4)'`;
   const look = async (): Promise<string | undefined> => {
-    const series = JSON.parse(await runOn(lab, monitoringHost, query)) as { metric: { alertname?: string } }[];
-    const firing = [...new Set(series.map(({ metric }) => metric.alertname ?? "no data"))].sort().join(", ");
+    const series = JSON.parse(await runOn(lab, monitoringHost, query)) as { metric: Record<string, string> }[];
+    const firing = series
+      .map(({ metric: { alertname = "no data", node } }) => (node ? `${alertname} on ${node}` : alertname))
+      .sort()
+      .join(", ");
     return firing === expected.toSorted().join(", ") ? undefined : `it has [${firing}]`;
   };
   await waitUntil(`Prometheus to fire [${expected.join(", ")}]`, () => look().catch(String), {
@@ -85,16 +88,19 @@ for (const suite of onlyOn("bookworm"))
     await t.test("stuck mail and a missing standby fire and clear", async () => {
       const active = await activeNode(lab);
       const bans = nodes.filter((node) => node !== active).map((node) => `pcs resource ban smtp_ip ${node}`);
+      const passive = nodes.find((node) => node !== active)!;
       await relay.stop();
+      await runOn(lab, passive, `echo test | sendmail ${recipient}`);
       await runOn(lab, active, `echo test | sendmail ${recipient}; ${bans.join("; ")}`);
       try {
         await awaitAlerts(lab, "MailNoStandby");
         await runOn(lab, active, "pcs resource clear smtp_ip");
-        await awaitAlerts(lab, "MailStuck");
+        await awaitAlerts(lab, `MailStuck on ${active}`, `MailStuck on ${passive}`);
       } finally {
         relay = await startRelay(lab);
       }
       await runOn(lab, active, "postqueue -f");
+      await runOn(lab, passive, "postsuper -d ALL");
       await awaitAlerts(lab);
     });
 
