@@ -31,11 +31,11 @@ const jobs = [
   { name: "preview of 300", verb: "preview", text: program(300) },
 ] as const;
 
-/** The versions of a job follow each other. */
+/** In both versions, a job follows the same other job: the reset after an `up` leaves more load than after a preview. */
 async function prepareSpeed(lab: Lab, modules: Modules, cleanUp: (() => void)[]): Promise<Benchmark[]> {
   const benchmarks: Benchmark[] = [];
-  for (const job of jobs)
-    for (const version of versions) {
+  for (const version of versions)
+    for (const job of jobs) {
       const name = figureOf(job.name, version);
       const project = await BenchProject.make(lab, job.text, cleanUp, {}, modules[version]);
       const run = async (): Promise<Record<string, number>> => {
