@@ -52,7 +52,7 @@ export const plainFaults: Readonly<Record<string, string>> = {
 
 /** Returns the outage without load, for the inputs of the README's program that release 0.3.0 knows. */
 export function measurePlainFault(lab: Lab, stack: LabStack, standby: Standby, fault: string): Promise<number> {
-  return stack.with({ ...readmeInputs, standby, healthCheck: { acceptsMail: true } }, async () => {
+  return stack.with({ ...readmeInputs, standby, healthCheck: { acceptsMail: true }, meta: undefined }, async () => {
     await makeSticky(lab);
     await restore(lab, standby);
     const node = await addressNode(lab);
