@@ -18,7 +18,7 @@ const cluster = new pacemaker.Cluster("mail", {
     timeout: 3000,
     sync_timeout: 6000,
   },
-  watchdog: {},
+  watchdog: { softdog: config.getBoolean("softdog") },
 });
 
 const smtp = new pacemaker.SmtpStack("smtp", {

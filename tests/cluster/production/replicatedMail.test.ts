@@ -16,9 +16,7 @@ for (const suite of onlyOn("bookworm"))
     await labDown(name);
     t.after(() => labDown(name));
     const { lab } = await openMachines({ name, suite }, console.log);
-    // softdog stands in for the machines' own watchdog.
-    for (const node of clusterNodes) await query(lab, node, "modprobe softdog; echo softdog >>/etc/modules");
-    const config = { ip: lab.floatingAddress, disk: secondDiskDevice, quorumDevice: lab.hosts[2]! };
+    const config = { ip: lab.floatingAddress, disk: secondDiskDevice, quorumDevice: lab.hosts[2]!, softdog: "true" };
     const twoNodes = { ...lab, hosts: lab.hosts.slice(0, 2) };
     const project = await exampleProject(t, twoNodes, { folder: "replicated-mail", config });
 
