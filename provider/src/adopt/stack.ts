@@ -185,7 +185,7 @@ function toSmtpStackInputs(
     listeningPorts?: readonly number[];
   };
   const common = { group: group.id };
-  // The address has the meta attributes of the group if `standby` is set.
+  // An SmtpStack copies `meta` to its FloatingIp only if `standby` is set, so a group with that copy needs "cold".
   const declaredStandby = standby ?? (addressMeta === undefined ? undefined : "cold");
   const serviceIndex = members.indexOf(service.id);
   const isExpressible =

@@ -205,7 +205,7 @@ async function readStackConnection(values: ConnectionValues, { withLeavingNodes 
   );
 }
 
-/** Otherwise the state may have keys that a `Cluster` has trusted on first use. */
+/** Whether the connection brings its own host keys, and so needs none that a `Cluster` has recorded in the state. */
 function hasAllHostKeys(connection: unknown): boolean {
   const { hosts, hostKeys, knownHosts } = (connection ?? {}) as Partial<Connection>;
   return knownHosts !== undefined || (Array.isArray(hosts) && hosts.every((host) => hostKeys?.[String(host)]));
@@ -226,6 +226,8 @@ function parseOwnResources(text: string): ExportedResource[] {
 /**
  * Adds the hosts and the host keys that a `Cluster` has recorded for the connection's cluster. A host that has left
  * `hosts` is a node until its removal has succeeded. Keys that the connection pins take precedence.
+ *
+ * @param addsHosts false adds only the keys of the hosts that the connection lists
  */
 function withRecordedNodes(stored: unknown, resources: readonly ExportedResource[], addsHosts: boolean): unknown {
   if (hasTooManyJumpHosts(stored) || !connectionSchema.safeParse(stored).success) return stored;

@@ -114,7 +114,7 @@ export function describeSetupDifferences(
   ];
 }
 
-/** Debian makes this certificate and its key anew on each machine. No client can verify them, so any will do. */
+/** Whether the file is Debian's self-signed certificate or its key, which differ on each machine by design. */
 const isPlaceholder = (path: string): boolean => /^\/etc\/ssl\/\w+\/ssl-cert-snakeoil\.(pem|key)$/.test(path);
 
 /** Whether a value may appear in a message. A `static:` or `inline:` table in the value may contain a password. */

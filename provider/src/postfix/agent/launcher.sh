@@ -39,7 +39,7 @@ is_alive() {
   { read -r pid birth deadline operation <"$state/$resource.$1"; } 2>/dev/null && read_birth "$pid" && [ "$born" = "$birth" ]
 }
 
-# A new process may not lead its group yet.
+# Kills a background process and its process group. The pid is named too, because setsid may not have run yet.
 end_process() { ! is_alive "$1" || kill -s KILL -- "$pid" "-$pid" 2>/dev/null; }
 
 # Has the resident process run the monitor. This starts no program.
@@ -108,7 +108,8 @@ detach_monitor() {
 case $action in
 start)
   mark_started
-  # The first monitor follows at once, and other starts may wait for it. For a task that has started, it has nothing to do.
+  # Other starts may wait for the first monitor. The file "fresh" makes the health check run that monitor in the
+  # background, and makes the other agents skip it.
   { is_health_check || [ "$task" = drain ] || run_modules; } && true >"$fresh"
   ;;
 detached)

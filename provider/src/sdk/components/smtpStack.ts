@@ -69,7 +69,7 @@ export class SmtpStack extends pulumi.ComponentResource {
     const spool = args.spool && declareSpool(stack, args.spool, requires);
     const afterSpool = spool ? childOptions(this, spool.checked) : { parent: this };
     const address = new FloatingIp(`${name}_ip`, addressInputs(stack), afterSpool);
-    // The preferences are those of the address, because the CIB has no group in hot standby.
+    // `prefers` and `avoids` become location constraints on the FloatingIp, because hot standby has no group in the CIB.
     const locations = createLocationConstraints(address, `${name}_ip`, placement, options?.retainOnDelete);
 
     // 2. The service, after everything that must exist when Postfix starts.

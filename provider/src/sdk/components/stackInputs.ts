@@ -35,8 +35,8 @@ export function addressInputs(stack: StackContext): FloatingIpArgs {
     ip: args.ip,
     cidrNetmask: args.cidrNetmask,
     nic: args.nic,
-    // In hot standby, the address has no group to inherit from. It keeps the attributes with "cold" too, because it
-    // would otherwise lose its stickiness before the group exists.
+    // Hot standby has no group in the CIB, so the FloatingIp needs its own copy of `meta`, such as resource-stickiness.
+    // `standby: "cold"` keeps that copy, because a change from hot to cold updates the FloatingIp before the group.
     ...(args.meta !== undefined && args.standby !== undefined && { meta: args.meta }),
     ...(args.spool && { timeouts: longerTimeouts(args.timeouts, addressTimeouts) }),
   };
