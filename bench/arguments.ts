@@ -76,7 +76,7 @@ results.svg and the tables of docs/measurements.md.
   --writers N      rounds of "writers" (200)
   --suite NAME     bookworm or trixie (bookworm)
   --out FOLDER     where results.json and results.svg go (bench; of another suite, bench/SUITE). With any
-                   other folder, docs/measurements.md stays as it is
+                   folder but bench, docs/measurements.md stays as it is
   --report         measure nothing, and write the files again from results.json
   --keep           leave the lab up, and use one that is`;
 

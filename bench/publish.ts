@@ -1,14 +1,13 @@
 /** The files that are written from the figures: results.json, results.svg and docs/measurements.md. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { suites } from "../lab";
 import { folderOf } from "./arguments";
 import { chart } from "./chart";
 import { describeMachine } from "../harness/figures/machine";
 import type { Figures } from "./measure";
-import { fillPage, pageFile, type FiguresBySuite } from "./page";
+import { fillPage, pageFile } from "./page";
 import { panels } from "./panels";
-import { formatResults, readResults } from "./results";
+import { formatResults } from "./results";
 
 /** The content of a folder's files, by name. */
 export function filesOf(figures: Figures): Record<string, string> {
@@ -22,16 +21,14 @@ export function filesOf(figures: Figures): Record<string, string> {
   return { "results.json": formatResults(figures), "results.svg": chart(panels(figures), footer) };
 }
 
-/** The figures of the repository's own results.json files. */
-export function publishedFigures(): FiguresBySuite {
-  return Object.fromEntries(suites.map((suite) => [suite, readResults(folderOf(suite))])) as FiguresBySuite;
-}
+/** The folder whose figures the page shows. */
+export const publishedFolder = folderOf("bookworm");
 
-/** Writes the folder's files, and the page if the folder is one that the page shows. */
+/** Writes the folder's files, and the page if the folder is the one that the page shows. */
 export async function publish(folder: string, figures: Figures): Promise<void> {
   mkdirSync(folder, { recursive: true });
   for (const [name, text] of Object.entries(filesOf(figures))) writeFileSync(join(folder, name), text);
-  if (!suites.some((suite) => folderOf(suite) === folder)) return;
+  if (folder !== publishedFolder) return;
   const page = readFileSync(pageFile, "utf8");
-  writeFileSync(pageFile, await fillPage(page, publishedFigures()));
+  writeFileSync(pageFile, await fillPage(page, figures));
 }

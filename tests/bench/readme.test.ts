@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { costFigure, costMeasures } from "../../bench/costFigures";
 import { keepalivedRows } from "../../bench/keepalived/table";
-import { publishedFigures } from "../../bench/publish";
+import { publishedFolder } from "../../bench/publish";
+import { readResults } from "../../bench/results";
 import { deliveryInputs } from "../../harness/delivery/stack";
 import { REPO } from "../../harness/places";
 
@@ -23,7 +24,7 @@ test("the README's program has the inputs that the bench measures", () => {
 });
 
 test("the README's figures are the recorded ones", () => {
-  const figures = publishedFigures().bookworm;
+  const figures = readResults(publishedFolder);
   const [, section = ""] = /^## Figures\n([^]*?)^## /m.exec(readme) ?? [];
   const rows = [...section.matchAll(/^\|(.*)\|$/gm)].map(([, row]) => row!.split("|").map((cell) => cell.trim()));
   const measuredForAll = keepalivedRows(figures).filter((row) => !row.includes("-"));

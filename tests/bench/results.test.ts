@@ -3,15 +3,14 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { folderOf, parseArguments } from "../../bench/arguments";
+import { parseArguments } from "../../bench/arguments";
 import { takeoverFigure } from "../../bench/keepalivedFigures";
 import { Figures } from "../../bench/measure";
 import { fillPage, pageFile } from "../../bench/page";
-import { filesOf, publish, publishedFigures } from "../../bench/publish";
+import { filesOf, publish, publishedFolder } from "../../bench/publish";
 import { tables } from "../../bench/report";
 import { requiresFigures } from "../../bench/requiresFigures";
 import { formatResults, readResults } from "../../bench/results";
-import { suites } from "../../lab";
 
 const page = readFileSync(pageFile, "utf8");
 
@@ -35,15 +34,13 @@ function storedRatios(figures: Figures): number[] {
 
 describe("the committed files are what `npm run bench -- --report` writes", () => {
   test("docs/measurements.md", async () => {
-    assert.equal(page, await fillPage(page, publishedFigures()));
+    assert.equal(page, await fillPage(page, readResults(publishedFolder)));
   });
 
-  for (const suite of suites)
-    test(`results.json and results.svg of ${suite}`, () => {
-      const folder = folderOf(suite);
-      for (const [name, text] of Object.entries(filesOf(readResults(folder))))
-        assert.equal(readFileSync(join(folder, name), "utf8"), text, name);
-    });
+  test("results.json and results.svg", () => {
+    for (const [name, text] of Object.entries(filesOf(readResults(publishedFolder))))
+      assert.equal(readFileSync(join(publishedFolder, name), "utf8"), text, name);
+  });
 });
 
 test("measuring a part again replaces its figures and keeps the other parts", async (t) => {
@@ -65,7 +62,7 @@ test("a new measurement reaches the page with its command, date and load", async
     [takeoverFigure("our cold standby", "planned move")]: [3.5, 2.25, 9],
     [takeoverFigure("keepalived", "planned move")]: [0.75, 0.25, 0.6],
   });
-  const filled = await fillPage(page, { bookworm, trixie: new Figures() });
+  const filled = await fillPage(page, bookworm);
   const text = filled.replace(/ +/g, " ");
   for (const row of [
     "| planned move | 3.5 | - | 0.6 | - | - |",
@@ -132,8 +129,8 @@ test("defaults are compared with keepalived's defaults, and fast values with its
 
 test("a page that lacks a marker is refused", async () => {
   await assert.rejects(
-    fillPage(page.replace("<!-- preview: end -->", ""), publishedFigures()),
-    /needs <!-- preview: begin --> and, after it, <!-- preview: end -->/,
+    fillPage(page.replace("<!-- cost: end -->", ""), readResults(publishedFolder)),
+    /needs <!-- cost: begin --> and, after it, <!-- cost: end -->/,
   );
 });
 
