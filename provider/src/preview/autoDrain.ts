@@ -2,37 +2,24 @@
 import type { CheckedResource } from "../lifecycle/checkedResources";
 import { describeResource } from "../manifest/manifest";
 import { floatingAddressesOf } from "../model/addresses";
-import type { Primitive } from "../model/cib";
 import { isNetworkOnly } from "../model/networkMembers";
-import { isStackAgent, networkMembersIn } from "../model/stackAgents";
+import { networkMembersIn } from "../model/stackAgents";
 import { describeHandicaps, findBoundAddresses, handicapsAmong } from "../postfix/drainHandicaps";
 import { findTiedIds } from "../postfix/drainTies";
-import { postfixInstanceOfUnit } from "../postfix/instance";
 import { defaultQueueDirectory, mountDirectoryOf } from "../postfix/spool/locate";
 import type { ClusterSession } from "../session/clusterSession";
-import { configures, readPlannedPostfix } from "./afterPostfix";
-import { observeForLint } from "./lintFindings";
-
-type Resource = Pick<Primitive, "id" | "agent" | "options">;
+import { readPlannedPostfix } from "./afterPostfix";
+import { findDeclaredTasks } from "./declaredTasks";
 
 /** @param program all resources of the program in the session's cluster */
 export async function warnOfDrainLimits(session: ClusterSession, program: readonly CheckedResource[]): Promise<void> {
-  const declared = program.flatMap(toResource);
-  const drains = declared.filter((one) => isStackAgent(one) && one.options.task === "drain");
-  // An update without changes must not contact the cluster.
-  const mayAsk = session.pulumi.isPreviewCommand() || program.some(({ outcome }) => outcome?.verb !== "same");
-  const cib = drains.length > 0 && mayAsk ? (await observeForLint(session))?.cib : undefined;
-  if (!cib) return;
-  const resources = new Map<string, Resource>([...cib.primitives, ...declared.map((one) => [one.id, one] as const)]);
-  const addresses = [
-    ...floatingAddressesOf(cib),
-    ...program.flatMap(({ type, inputs }) => type.networkAddress?.(inputs) ?? []),
-  ];
-  for (const { id, options } of drains) {
-    const service = options.service ?? "";
-    const instance = postfixInstanceOfUnit(resources.get(service)?.agent.replace(/^systemd:/, "") ?? "");
-    if (instance === undefined) continue;
-    const configurations = program.filter((one) => configures(one, instance));
+  for (const task of await findDeclaredTasks(session, program, "drain")) {
+    const { id, service, instance, configurations, resources } = task;
+    const { cib } = task.observation;
+    const addresses = [
+      ...floatingAddressesOf(cib),
+      ...program.flatMap(({ type, inputs }) => type.networkAddress?.(inputs) ?? []),
+    ];
     const { settings } = await readPlannedPostfix(session, service, instance, configurations);
     const queue = settings.main.queue_directory ?? defaultQueueDirectory(instance);
     const tied = [...findTiedIds(cib, service, declaredTies(program))]
@@ -59,13 +46,6 @@ export async function warnOfDrainLimits(session: ClusterSession, program: readon
       `autoDrain ${problem}. Such mail stays queued on a passive node until Postfix runs there, and "explain --check" reports it.`,
     );
   }
-}
-
-function toResource({ type, inputs }: CheckedResource): Resource[] {
-  const agent = typeof inputs.unit === "string" ? `systemd:${inputs.unit}` : inputs.agent;
-  if (!type.traits.waitsForConstraints || typeof agent !== "string" || !agent.includes(":")) return [];
-  const options = Object.entries(inputs.options ?? {}).map(([name, value]) => [name, String(value)] as const);
-  return [{ id: String(inputs.resourceId), agent, options: Object.fromEntries(options) }];
 }
 
 function declaredTies(program: readonly CheckedResource[]): string[][] {

@@ -18,6 +18,7 @@ import { holdsUnknown } from "../lifecycle/schema";
 import { findViolations } from "./disruption/violations";
 import { reportMembersAfterPostfix } from "./afterPostfix";
 import { warnOfDrainLimits } from "./autoDrain";
+import { warnOfGraceLimits } from "./gracePeriod";
 import { reportAddressesInUse } from "./lintFindings";
 import { hasWork, shadowEffects, dryRunEffects, effectsForDisplay, dryRun } from "./dryRun";
 import { changesCluster, warnOfUnsurvivedLosses, reportDryRun } from "./messages";
@@ -129,7 +130,7 @@ async function previewIfComplete(deployment: Deployment): Promise<PacemakerError
       throw error;
     });
     if (refused) return refused;
-    await warnOfDrainLimits(session, here);
+    await Promise.all([warnOfDrainLimits(session, here), warnOfGraceLimits(session, here)]);
   }
   return undefined;
 }

@@ -1,0 +1,52 @@
+/** Finds the agents of `gracePeriod` and `autoDrain` in a whole program, each with its Postfix. */
+import type { Observation } from "../cluster/observation";
+import type { CheckedResource } from "../lifecycle/checkedResources";
+import type { Primitive } from "../model/cib";
+import { isStackAgent, type StackAgentTask } from "../model/stackAgents";
+import { postfixInstanceOfUnit } from "../postfix/instance";
+import type { ClusterSession } from "../session/clusterSession";
+import { configures } from "./afterPostfix";
+import { observeForLint } from "./lintFindings";
+
+type Resource = Pick<Primitive, "id" | "agent" | "options">;
+
+export interface DeclaredTask extends Resource {
+  readonly service: string;
+  readonly instance: string;
+  /** The resources that configure that instance of Postfix. */
+  readonly configurations: readonly CheckedResource[];
+  readonly observation: Observation;
+  /** By id: the primitives of the program, and the others of the CIB. */
+  readonly resources: ReadonlyMap<string, Resource>;
+}
+
+/** Returns none if the cluster does not answer, or in an update without changes, which must not contact it. */
+export async function findDeclaredTasks(
+  session: ClusterSession,
+  program: readonly CheckedResource[],
+  task: StackAgentTask,
+): Promise<DeclaredTask[]> {
+  const declared = program.flatMap(toResource);
+  const agents = declared.filter((one) => isStackAgent(one) && one.options.task === task);
+  const mayAsk = session.pulumi.isPreviewCommand() || program.some(({ outcome }) => outcome?.verb !== "same");
+  const observation = agents.length > 0 && mayAsk ? await observeForLint(session) : undefined;
+  if (!observation) return [];
+  const resources = new Map<string, Resource>([
+    ...observation.cib.primitives,
+    ...declared.map((one) => [one.id, one] as const),
+  ]);
+  return agents.flatMap((agent) => {
+    const service = agent.options.service ?? "";
+    const instance = postfixInstanceOfUnit(resources.get(service)?.agent.replace(/^systemd:/, "") ?? "");
+    if (instance === undefined) return [];
+    const configurations = program.filter((one) => configures(one, instance));
+    return [{ ...agent, service, instance, configurations, observation, resources }];
+  });
+}
+
+function toResource({ type, inputs }: CheckedResource): Resource[] {
+  const agent = typeof inputs.unit === "string" ? `systemd:${inputs.unit}` : inputs.agent;
+  if (!type.traits.waitsForConstraints || typeof agent !== "string" || !agent.includes(":")) return [];
+  const options = Object.entries(inputs.options ?? {}).map(([name, value]) => [name, String(value)] as const);
+  return [{ id: String(inputs.resourceId), agent, options: Object.fromEntries(options) }];
+}
