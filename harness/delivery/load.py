@@ -1,6 +1,7 @@
 """Sends numbered messages from several clients until stdin closes, and prints each `Session` of load.ts as JSON.
 
-The arguments are HOST PORT RECIPIENT RUN CLIENTS SHORTEST LONGEST. The last two are the seconds of a session.
+The arguments are HOST PORT RECIPIENT RUN CLIENTS PATIENCE SHORTEST LONGEST. The last three are seconds: the timeout of
+a client, and the length of a session.
 """
 
 import itertools
@@ -12,15 +13,14 @@ import threading
 import time
 from typing import Dict
 
-# A sending Postfix waits this long for a connection (smtp_connect_timeout).
-PATIENCE_SECONDS = 30
 
-
-def hold_session(host: str, port: int, recipient: str, message_id: str, seconds: float) -> Dict[str, object]:
+def hold_session(
+    host: str, port: int, recipient: str, message_id: str, patience: float, seconds: float
+) -> Dict[str, object]:
     began = time.time()
     session: Dict[str, object] = {"messageId": message_id, "began": began * 1000, "isAccepted": False}
     try:
-        with smtplib.SMTP(host, port, "client.lab.example", PATIENCE_SECONDS) as smtp:
+        with smtplib.SMTP(host, port, "client.lab.example", patience) as smtp:
             session["waitMs"] = (time.time() - began) * 1000
             smtp.ehlo()
             time.sleep(seconds)
@@ -33,7 +33,9 @@ def hold_session(host: str, port: int, recipient: str, message_id: str, seconds:
     return session
 
 
-def main(host: str, port: str, recipient: str, run: str, clients: str, shortest: str, longest: str) -> None:
+def main(
+    host: str, port: str, recipient: str, run: str, clients: str, patience: str, shortest: str, longest: str
+) -> None:
     numbers, has_ended, output = itertools.count(1), threading.Event(), threading.Lock()
 
     def send(index: int) -> None:
@@ -41,7 +43,8 @@ def main(host: str, port: str, recipient: str, run: str, clients: str, shortest:
         has_ended.wait(float(longest) * index / int(clients))
         while not has_ended.is_set():
             seconds = random.uniform(float(shortest), float(longest))
-            session = hold_session(host, int(port), recipient, f"<{run}-{next(numbers)}@soak.lab.example>", seconds)
+            message_id = f"<{run}-{next(numbers)}@soak.lab.example>"
+            session = hold_session(host, int(port), recipient, message_id, float(patience), seconds)
             with output:
                 print(json.dumps(session), flush=True)
             if "error" in session:

@@ -28,6 +28,8 @@ export interface LoadOptions {
   /** Default: the lab's floating address, and port 25. */
   readonly host?: string;
   readonly port?: number;
+  /** How long a client waits. Default 30 s, like a sending Postfix (smtp_connect_timeout). */
+  readonly patienceSeconds?: number;
 }
 
 export interface Load {
@@ -39,10 +41,11 @@ export interface Load {
 
 export function startLoad(
   lab: Lab,
-  { recipient, seconds = [2, 2], host = lab.floatingAddress, port = 25 }: LoadOptions,
+  { recipient, seconds = [2, 2], host = lab.floatingAddress, port = 25, patienceSeconds = 30 }: LoadOptions,
 ): Load {
   const script = readFileSync(join(__dirname, "load.py"), "utf8");
-  const args = [host, port, recipient, randomBytes(4).toString("hex"), clientCount, ...seconds].map(String);
+  const run = randomBytes(4).toString("hex");
+  const args = [host, port, recipient, run, clientCount, patienceSeconds, ...seconds].map(String);
   const python = ["chroot", basePath(lab.suite, recipeOf(lab)), "/usr/bin/python3", "-IBc", script, ...args];
   const [program = "", ...argv] = inNamespace(lab.namespace, python);
   const child = spawn(program, argv, { stdio: ["pipe", "pipe", "inherit"] });

@@ -322,10 +322,12 @@ test(`gracePeriod (${suite})`, async (t) => {
     );
     await awaitIdle(lab);
     const node = await addressNode(lab);
-    const second = startLoad(lab, { recipient, host: ip6, port: 587 });
+    // With one action at a time, the length of the move depends on the machine. These clients judge only its order.
+    const clients = { recipient, patienceSeconds: 120 };
+    const second = startLoad(lab, { ...clients, host: ip6, port: 587 });
     t.after(() => second.stop());
     await second.served();
-    const { errors } = await underLoad(lab, { recipient }, async (load) => {
+    const { errors } = await underLoad(lab, clients, async (load) => {
       await sh(lab, node, `pcs node standby ${node}`);
       const other = await addressLeaves(lab, node);
       await Promise.all([load.served(), second.served()]);
