@@ -11,7 +11,11 @@ import type { ClusterSession } from "../session/clusterSession";
 import { readPlannedPostfix } from "./afterPostfix";
 import { findDeclaredTasks } from "./declaredTasks";
 
-/** @param program all resources of the program in the session's cluster */
+/**
+ * Warns for each stack with `autoDrain` whose passive nodes lack something that a delivery may need.
+ *
+ * @param program the resources that the Pulumi program declares for the cluster of `session`
+ */
 export async function warnOfDrainLimits(session: ClusterSession, program: readonly CheckedResource[]): Promise<void> {
   for (const task of await findDeclaredTasks(session, program, "drain")) {
     const { id, service, instance, configurations, resources } = task;

@@ -10,6 +10,7 @@ import { observeForLint } from "./lintFindings";
 
 type Resource = Pick<Primitive, "id" | "agent" | "options">;
 
+/** The primitive of an agent, with the Postfix that it works for. */
 export interface DeclaredTask extends Resource {
   readonly service: string;
   readonly instance: string;
@@ -20,7 +21,10 @@ export interface DeclaredTask extends Resource {
   readonly resources: ReadonlyMap<string, Resource>;
 }
 
-/** Returns none if the cluster does not answer, or in an update without changes, which must not contact it. */
+/**
+ * Returns the agents that the program declares for a task. The list is empty if the cluster does not answer, and in a
+ * `pulumi up` without changes, which must not contact the cluster.
+ */
 export async function findDeclaredTasks(
   session: ClusterSession,
   program: readonly CheckedResource[],

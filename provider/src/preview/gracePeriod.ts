@@ -5,7 +5,11 @@ import { warnOfUnpausedPorts } from "../remotePostfix/moveWarnings";
 import type { ClusterSession } from "../session/clusterSession";
 import { findDeclaredTasks } from "./declaredTasks";
 
-/** @param program all resources of the program in the session's cluster */
+/**
+ * Warns of each SMTP port in master.cf that `listeningPorts` lacks. A planned move breaks the sessions there.
+ *
+ * @param program the resources that the Pulumi program declares for the cluster of `session`
+ */
 export async function warnOfGraceLimits(session: ClusterSession, program: readonly CheckedResource[]): Promise<void> {
   for (const task of await findDeclaredTasks(session, program, "grace")) {
     const { options, observation, service, instance, configurations } = task;
