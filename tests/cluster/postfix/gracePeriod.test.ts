@@ -322,7 +322,7 @@ test(`gracePeriod (${suite})`, async (t) => {
     );
     await awaitIdle(lab);
     const node = await addressNode(lab);
-    // With one action at a time, the length of the move depends on the machine. These clients judge only its order.
+    // With batch-limit=1, a move can outlast the default timeout. A wrong start order still refuses these clients.
     const clients = { recipient, patienceSeconds: 120 };
     const second = startLoad(lab, { ...clients, host: ip6, port: 587 });
     t.after(() => second.stop());

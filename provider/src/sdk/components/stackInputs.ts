@@ -36,7 +36,7 @@ export function addressInputs(stack: StackContext): FloatingIpArgs {
     cidrNetmask: args.cidrNetmask,
     nic: args.nic,
     // Hot standby has no group in the CIB, so the FloatingIp needs its own copy of `meta`, such as resource-stickiness.
-    // `standby: "cold"` keeps that copy, because a change from hot to cold updates the FloatingIp before the group.
+    // With `standby: "cold"` the FloatingIp has `meta` too, so that it stays sticky during a change from hot to cold.
     ...(args.meta !== undefined && args.standby !== undefined && { meta: args.meta }),
     ...(args.spool && { timeouts: longerTimeouts(args.timeouts, addressTimeouts) }),
   };
