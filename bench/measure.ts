@@ -124,6 +124,11 @@ export function rounded(value: number): number {
   return Math.round(value * 1000) / 1000;
 }
 
+/** A median as it is published. Its rounds differ by more than a third digit. */
+export function withTwoDigits(value: number): string {
+  return value.toFixed(value >= 9.95 || Number.isInteger(value) ? 0 : 1);
+}
+
 export function shown(value: number): string {
   return Number.isInteger(value) ? String(value) : value.toFixed(2);
 }

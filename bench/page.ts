@@ -4,7 +4,7 @@ import { format, resolveConfig } from "prettier";
 import { parts } from "./arguments";
 import { costFigure, costMeasures, costPrograms } from "./costFigures";
 import { describeMachine } from "../harness/figures/machine";
-import { shown, type Figures } from "./measure";
+import { withTwoDigits, type Figures } from "./measure";
 import { keepalivedHead, keepalivedRows } from "./keepalived/table";
 import { costRatios, ratios, replicationRatios, type Derived } from "./ratios";
 import { deadNodes, replicationFigure } from "./replicationFigures";
@@ -120,7 +120,7 @@ function runsTables(figures: Figures): string {
 function medianCell(figures: Figures, name: string | Derived | undefined): string {
   if (typeof name === "object") return name.measured(figures)?.toFixed(2) ?? missing;
   const value = name === undefined ? undefined : figures.median(name);
-  return value === undefined ? missing : shown(value);
+  return value === undefined ? missing : withTwoDigits(value);
 }
 
 function mediansTable(figures: Figures, head: readonly string[], rows: readonly Row[]): string {

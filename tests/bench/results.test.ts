@@ -71,6 +71,13 @@ test("a new measurement reaches the page with its command, date and load", async
     assert.ok(text.includes(row), `${row} is missing in:\n${filled}`);
 });
 
+test("the page rounds a median to two digits", async () => {
+  const figures = measure(new Figures(), "smtp", { script: [11.31, 12.34, 13.37], "raw patch": [1.71, 1.87, 2.03] });
+  const text = (await fillPage(page, figures)).replace(/ +/g, " ");
+  assert.match(text, /one push \| 12 \|/);
+  assert.match(text, /one raw CIB patch \| 1\.9 \|/);
+});
+
 describe("the outages", () => {
   const bookworm = measure(new Figures(), "drill", {
     "no failover: cold, hang": [40],
