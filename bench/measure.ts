@@ -124,7 +124,7 @@ export function rounded(value: number): number {
   return Math.round(value * 1000) / 1000;
 }
 
-/** A median as it is published. Its rounds differ by more than a third digit. */
+/** Formats a median with at most one decimal, and with none from 10 on. Further digits vary between rounds. */
 export function withTwoDigits(value: number): string {
   return value.toFixed(value >= 9.95 || Number.isInteger(value) ? 0 : 1);
 }

@@ -10,7 +10,7 @@ import { observeForLint } from "./lintFindings";
 
 type Resource = Pick<Primitive, "id" | "agent" | "options">;
 
-/** The primitive of an agent, with the Postfix that it works for. */
+/** A Pacemaker primitive that implements an option such as `autoDrain`, and the Postfix instance that it acts on. */
 export interface DeclaredTask extends Resource {
   readonly service: string;
   readonly instance: string;

@@ -36,7 +36,8 @@ export function addressInputs(stack: StackContext): FloatingIpArgs {
     cidrNetmask: args.cidrNetmask,
     nic: args.nic,
     // Hot standby has no group in the CIB, so the FloatingIp needs its own copy of `meta`, such as resource-stickiness.
-    // With `standby: "cold"` the FloatingIp has `meta` too, so that it stays sticky during a change from hot to cold.
+    // `standby: "cold"` also copies `meta` to the FloatingIp. A change from hot to cold updates the FloatingIp before
+    // the group exists, and without resource-stickiness Pacemaker could move the address in between.
     ...(args.meta !== undefined && args.standby !== undefined && { meta: args.meta }),
     ...(args.spool && { timeouts: longerTimeouts(args.timeouts, addressTimeouts) }),
   };
