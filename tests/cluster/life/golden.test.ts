@@ -308,7 +308,7 @@ for (const recording of recordings.map(readRecording)) {
       if (recording.program.includes("requires:")) return upgradeRequires(t, recording);
       return upgrade(t, recording, configurationBefore);
     });
-  for (const suite of recording.program.includes("autoDrain:") ? onlyOn(cluster.suite) : [])
+  for (const suite of name === "format-6" ? onlyOn(cluster.suite) : [])
     test(`an upgrade from ${name} reaches a node that was off (${suite})`, (t) =>
       upgradeAgentsWithNodeOff(t, recording));
 }

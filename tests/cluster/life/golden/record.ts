@@ -10,7 +10,8 @@
  * gets the program with every other resource type (format 2), and is reset before and afterwards. With the variant
  * `requires`, it gets a hot standby with required services instead (format 4), and with `acceptsMail` a cold standby
  * with a service on every node (format 5). With `agents`, it gets a health check, a grace period and the automatic drain
- * (format 6). Add the name to `recordings` in recording.ts.
+ * (format 6), and with `readme` the README's program with a `postfix` input (format 7). Add the name to `recordings` in
+ * recording.ts.
  *
  * A lab with `--stage bare --nodes 3 --virtual 2` gets a watchdog and a replicated spool (format 4). Its disks and
  * certificates are not recorded: tests/cluster/formation/replicated.test.ts opens that state.
@@ -108,10 +109,22 @@ new pacemaker.LocationConstraint("smtp-location", {
 });
 `;
 
+const fromReadme = `
+const smtp = new pacemaker.SmtpStack("smtp", {
+  connection, ip, cidrNetmask, healthCheck: { acceptsMail: true, network: true }, gracePeriod: "10s", autoDrain: true,
+  meta: { "resource-stickiness": 100 },
+  postfix: { main: { smtpd_banner: "$myhostname recorded" } },
+});
+new pacemaker.LocationConstraint("smtp-location", {
+  connection, resource: smtp.group, node: "node-01", score: 1000,
+});
+`;
+
 const variants: Readonly<Record<string, string>> = {
   requires: withRequires,
   acceptsMail: withAcceptsMail,
   agents: withAgents,
+  readme: fromReadme,
 };
 
 /** Files that are newer than this one were written while the program ran. */
@@ -190,7 +203,9 @@ function modulesOf(t: TestContext, checkout: string): string {
 
 const [labName, name, givenCheckout = REPO, variant] = process.argv.slice(2);
 if (!labName || !name || !/^[\w-]+$/.test(name) || (variant !== undefined && !Object.hasOwn(variants, variant))) {
-  console.error("Usage: record.ts LAB NAME [CHECKOUT [requires|acceptsMail|agents]], with a NAME such as format-3");
+  console.error(
+    "Usage: record.ts LAB NAME [CHECKOUT [requires|acceptsMail|agents|readme]], with a NAME such as format-3",
+  );
   process.exit(2);
 }
 const files = recordingFiles(name);
@@ -242,8 +257,11 @@ test(`record ${name}`, async (t) => {
     configuration: await exportConfiguration(lab),
     cluster: await formatJson(JSON.parse(withoutKeys(lab, cluster, credentials))),
   };
-  const forbidden = ["PRIVATE KEY-----", REPO, checkout, `${tmpdir()}/`, `${homedir()}/`];
-  for (const [part, text] of Object.entries(texts))
+  const forbidden = [REPO, checkout, `${tmpdir()}/`, `${homedir()}/`];
+  for (const [part, text] of Object.entries(texts)) {
     for (const word of forbidden) assert.ok(!text.includes(word), `The ${part} contains ${word}.`);
+    // The agents' source code names the header of a key too.
+    assert.ok(!/PRIVATE KEY-----(\\+n|\s)+[\w+/]{16}/.test(text), `The ${part} contains a private key.`);
+  }
   for (const [part, text] of Object.entries(texts)) writeFileSync(files[part as keyof typeof texts], text);
 });
