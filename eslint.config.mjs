@@ -14,18 +14,27 @@ function importsOnlyHarness(folder, { files = [`${folder}/**`], except = [] } = 
   return { files, rules: { "no-restricted-imports": ["error", { patterns: [{ regex, message }] }] } };
 }
 
+const spreadLiteral = {
+  selector: "SpreadElement > :matches(ArrayExpression, ObjectExpression)",
+  message: "Write the items in place of a spread literal.",
+};
+
 export default tseslint.config(
   { ignores: ["**/dist/", "**/node_modules/", "coverage/"] },
   js.configs.recommended,
   tseslint.configs.recommended,
   prettier,
+  { rules: { "no-restricted-syntax": ["error", spreadLiteral] } },
   {
+    files: ["provider/src/{handlers,lifecycle,preview,resources}/**"],
     rules: {
       "no-restricted-syntax": [
         "error",
+        spreadLiteral,
         {
-          selector: "SpreadElement > :matches(ArrayExpression, ObjectExpression)",
-          message: "Write the items in place of a spread literal.",
+          selector:
+            "TSAsExpression:matches([expression.name=connection], [expression.property.name=connection], [expression.elements.0.property.name=connection])",
+          message: "In a preview, a text can stand in for the connection. Use connectionOf().",
         },
       ],
     },

@@ -11,7 +11,8 @@ import { sessionFor } from "../support/deployment";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 import { maxDeclaredNodeLosses } from "../../provider/src/preview/stoppedResources";
-import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
+import { parsePulumiPreview, typeNameFromToken } from "../../provider/src/commands/preview/steps";
+import { resourcesOf } from "../cluster/life/golden";
 
 const stderr = captureStderr();
 
@@ -254,3 +255,29 @@ test("a resource type of a newer version is refused, also if it is unchanged", a
     );
   }
 });
+
+const storedByType = new Map(
+  ["format-7", "format-4-replicated", "format-2"]
+    .flatMap((name) => resourcesOf({ name }))
+    .map(({ type, inputs }) => [typeNameFromToken(type)!, inputs]),
+);
+
+for (const [typeName, { inputNames }] of resourceTypes)
+  test(`${typeName}: a plan may hide any input, before or after the change`, async () => {
+    const { connection } = simulatedCluster();
+    const plain = { ...storedByType.get(typeName)!, connection };
+    for (const name of inputNames)
+      for (const placeholder of ["[secret]", unknownValue]) {
+        const hidden = { ...plain, [name]: placeholder };
+        const stored = { ...plain, [name]: "[secret]" };
+        for (const planned of [
+          operation("create", typeName, hidden),
+          operation("update", typeName, hidden, { previous: stored }),
+          operation("update", typeName, plain, { previous: stored }),
+          operation("delete", typeName, stored),
+        ]) {
+          const { results } = await dryRun(sessionFor(connection), [planned]);
+          assert.doesNotMatch(results[0]!.why ?? "", /Cannot (read|use)|is not (a function|iterable)/, name);
+        }
+      }
+  });

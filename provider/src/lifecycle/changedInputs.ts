@@ -1,6 +1,6 @@
 /** Finds the inputs that differ between the state and the program, and whether the difference affects the cluster. */
 import { isDeepStrictEqual } from "node:util";
-import type { Inputs, Properties } from "../manifest/inputs";
+import { connectionOf, type Inputs, type Properties } from "../manifest/inputs";
 import { holdsUnknown } from "./schema";
 import type { ResourceType } from "./resourceType";
 import { asInputs } from "./context";
@@ -54,7 +54,8 @@ export function hasNewNodes(
  */
 export function hasAddedHosts({ traits }: ResourceType, previous: Properties, inputs: Properties): boolean {
   if (!traits.setsUpNodes || holdsUnknown(inputs.connection)) return false;
-  const [before, now] = [previous.connection, inputs.connection] as [Inputs["connection"], Inputs["connection"]];
+  const [before, now] = [previous, inputs].map(connectionOf);
+  if (!before || !now) return false;
   return now.membershipId === undefined && now.hosts.length > before.hosts.length;
 }
 

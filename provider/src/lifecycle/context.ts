@@ -1,6 +1,5 @@
 /** What every verb receives beside Pulumi's properties. */
-import type { Connection } from "../common/connection";
-import type { Inputs, Properties } from "../manifest/inputs";
+import { connectionOf, type Inputs, type Properties } from "../manifest/inputs";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Deployment } from "./deployment";
 import type { ResourceType } from "./resourceType";
@@ -13,12 +12,16 @@ export interface HandlerContext {
   readonly urn: string | undefined;
 }
 
-/** Types a property bag that has passed `check`. In a preview, any value in it may still be unknown. */
+/**
+ * Types a property bag that has passed `check`. In a preview, any value in it may still be unknown. The properties of a
+ * printed plan must pass `withHiddenAsUnknown` first.
+ */
 export const asInputs = (properties: Properties): Inputs => properties as Inputs;
 
 /** Returns the session for the resource's connection, or undefined while that connection is unknown. */
-export function sessionIfKnown(deployment: Deployment, { connection }: Properties): ClusterSession | undefined {
-  return holdsUnknown(connection) ? undefined : deployment.session(connection as Connection);
+export function sessionIfKnown(deployment: Deployment, properties: Properties): ClusterSession | undefined {
+  const connection = connectionOf(properties);
+  return connection && !holdsUnknown(connection) ? deployment.session(connection) : undefined;
 }
 
 /** Identifies a resource's change to the batch window. */

@@ -1,9 +1,8 @@
 /** Refuses a floating address that a node, or a machine on which the cluster depends, needs for itself. */
 import { observeShared } from "../cluster/cibReader";
-import type { Properties } from "../manifest/inputs";
+import { connectionOf, type Properties } from "../manifest/inputs";
 import { findPreflightError } from "../preflight/preflight";
 import { connectionAddresses, surveyAddresses } from "../preflight/reservedAddresses";
-import type { Connection } from "../common/connection";
 import { PacemakerError, refusedChange } from "../common/errors";
 import { floatingAddressesOf, placeKey, type FloatingAddress } from "../model/addresses";
 import { findReserved, type ReservedAddress } from "../model/reservedAddresses";
@@ -57,8 +56,8 @@ export async function findEarlyAddressRefusal(
   if (former && placeKey(former) === placeKey(address)) return undefined;
   if (session) return findPreflightError(session, () => assertAddressMayFloat(session, type, inputs));
   // The connection of a Cluster that is not ready cannot be used yet, but its hosts are never floating addresses.
-  const { hosts, proxy, membershipId } = inputs.connection as Partial<Connection>;
-  if (membershipId !== unknownValue || !Array.isArray(hosts)) return undefined;
+  const { hosts, proxy, membershipId } = connectionOf(inputs) ?? {};
+  if (membershipId !== unknownValue || !hosts) return undefined;
   const known = connectionAddresses({ hosts, ...(proxy && !holdsUnknown(proxy) && { proxy }) });
   return refusalOf(String(inputs.resourceId), address, known);
 }

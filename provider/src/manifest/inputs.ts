@@ -18,3 +18,12 @@ export type Inputs = CommonInputs & ClusterRef & Properties;
 
 export const isProperties = (value: unknown): value is Properties =>
   typeof value === "object" && value !== null && !Array.isArray(value);
+
+/**
+ * Returns the connection, or undefined if a text stands in for it or for its list of hosts. Pulumi puts such a text in
+ * the place of an unknown value, and in a printed plan also in that of a secret. Single fields may still be hidden.
+ */
+export function connectionOf({ connection }: Properties): Connection | undefined {
+  const hasHosts = (value: unknown): value is Connection => isProperties(value) && Array.isArray(value.hosts);
+  return hasHosts(connection) ? connection : undefined;
+}

@@ -113,8 +113,6 @@ export interface TypeFacts<Given> {
   readonly markedId?: (inputs: Given) => string | undefined;
   /** Whether the object starts and stops nothing, and Pacemaker accepts it before its files exist. */
   readonly isPassive?: boolean;
-  /** Inputs that Pulumi's preview hides as a whole if any part of them is secret. */
-  readonly secretLists?: readonly string[];
   /**
    * For `pulumi import`: returns the inputs that declare a primitive, or undefined if the type cannot manage its agent.
    * Without a result, the import uses the inputs that `adopt` would write.

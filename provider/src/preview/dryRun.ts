@@ -15,7 +15,7 @@ import { unmanagedAddressEffects } from "./unmanaged";
 import { parseCib, type Cib } from "../model/cib";
 import { child, parseXml, renderXml, type XmlElement } from "../model/xml";
 import { withoutHiddenInputs } from "../lifecycle/boundary";
-import { secretPlaceholder } from "./secrets";
+import type { Connection } from "../common/connection";
 import { holdDependentsOnReplace } from "../operations/marks/replacementHolds";
 import { changedInputs, hasAddedHosts, isUnfinished, touchesCluster } from "../lifecycle/changedInputs";
 import { holdsUnknown } from "../lifecycle/schema";
@@ -26,7 +26,7 @@ import { asInputs } from "../lifecycle/context";
 import { applyAsOwner, staysWithOwner } from "../lifecycle/foreignObjects";
 import { assertAddressMayFloat } from "../lifecycle/floatingAddress";
 import { warnOfUnlistedMembers } from "../lifecycle/validate";
-import { fillSecretsFromCib } from "./hiddenValues";
+import { fillSecretsFromCib, withHiddenAsUnknown } from "./hiddenValues";
 import { locateOperations, belongsToOtherCluster, hostsOf } from "./otherClusters";
 import { indexPredecessors, comesBefore, createsDependency } from "./order";
 import { explainStoppedResources } from "./stoppedResources";
@@ -51,13 +51,7 @@ export async function dryRun(
   const shadow = await createShadowCluster(session, isMuted);
   const operations = await locateOperations(session, planned);
   const cib = parseCib(shadow.initial.text);
-  const toShadowInputs = (properties: Properties): Inputs =>
-    asInputs({ ...withoutHiddenInputs(fillSecretsFromCib(cib, properties)), connection });
-  const prepared = operations.map((operation) => ({
-    operation,
-    inputs: toShadowInputs(operation.inputs),
-    previous: operation.previous && toShadowInputs(operation.previous),
-  }));
+  const prepared = operations.map((operation) => prepareOperation(operation, cib, connection));
   declareProgram(shadow, prepared);
   const unchangedIds = operations
     .filter((operation) => !hasWork(operation) && operation.type.hasCibId !== false)
@@ -67,7 +61,7 @@ export async function dryRun(
   const started = new Map<Operation, Promise<OperationResult>>();
   const possiblePredecessors = indexPredecessors(operations);
   const runOperation = (index: number): Promise<OperationResult> => {
-    const { operation, inputs, previous } = prepared[index]!;
+    const { operation, inputs } = prepared[index]!;
     const running = started.get(operation);
     if (running) return running;
     const predecessors = [...possiblePredecessors(operation)].filter((position) =>
@@ -107,7 +101,7 @@ export async function dryRun(
         if (operation.verb !== "delete" && hasWork(operation) && !belongsToOtherCluster(operation))
           await assertAddressMayFloat(session, operation.type, inputs);
         if (runsPreflight) await operation.type.preflight({ session: shadow.session, inputs, previous: undefined });
-        return { operation, ...(await simulateOperation(shadow, cib, operation, inputs, previous)) };
+        return { operation, ...(await simulateOperation(shadow, cib, prepared[index]!)) };
       } catch (error) {
         return {
           operation,
@@ -175,6 +169,24 @@ interface PreparedOperation {
   readonly operation: Operation;
   readonly inputs: Inputs;
   readonly previous: Inputs | undefined;
+  readonly isUnchanged: boolean;
+}
+
+function prepareOperation(operation: Operation, cib: Cib, connection: Connection): PreparedOperation {
+  const { type, verb } = operation;
+  const fill = (given: Properties): Properties => ({
+    ...withoutHiddenInputs(fillSecretsFromCib(cib, given)),
+    connection,
+  });
+  const inputs = fill(operation.inputs);
+  const previous = operation.previous && fill(operation.previous);
+  return {
+    operation,
+    inputs: asInputs(withHiddenAsUnknown(type, inputs)),
+    previous: previous && asInputs(withHiddenAsUnknown(type, previous)),
+    // A secret that is hidden on both sides is unchanged, but an unknown value always counts as changed.
+    isUnchanged: !hasWork({ type, verb, inputs, previous }),
+  };
 }
 
 /** Records in the shadow session the facts about the program that `check` and `diff` record in a real run. */
@@ -230,10 +242,9 @@ export function hasWork({
 async function simulateOperation(
   { now, session, installAgents }: ShadowCluster,
   firstCib: Cib,
-  { type, verb, urn, inputs: given, cluster = "same" }: Operation,
-  inputs: Inputs,
-  previous: Inputs | undefined,
+  { operation, inputs, previous, isUnchanged }: PreparedOperation,
 ): Promise<Prediction> {
+  const { type, verb, urn, inputs: given, cluster = "same" } = operation;
   if (cluster !== "same")
     return {
       outcome: "not looked at",
@@ -246,19 +257,22 @@ async function simulateOperation(
         }),
     };
   if (verb === "delete" && (await staysWithOwner(session, type, inputs))) return { outcome: "unchanged" };
-  const isUnchanged = !hasWork({ type, verb, inputs, previous });
   if (type.outsideCib) {
     const agents = isUnchanged || verb === "delete" ? [] : (type.outsideCib.installedAgents?.(given) ?? []);
     if (agents.length > 0) await installAgents(agents);
-    return type.outsideCib.predict({ verb, isUnchanged, status: now().status, inputs: given, previous });
+    return type.outsideCib.predict({
+      verb,
+      isUnchanged,
+      status: now().status,
+      inputs: given,
+      previous: operation.previous,
+    });
   }
-  const unknown = Object.entries(inputs).find(([, value]) => holdsUnknown(value));
-  const hasHiddenList = [inputs, previous].some((values) =>
-    type.secretLists?.some((name) => values?.[name] === secretPlaceholder),
-  );
-  const isHiddenPassive = type.isPassive === true && (unknown !== undefined || hasHiddenList);
-  if (isUnchanged && (unknown || isHiddenPassive)) return { outcome: "unchanged" };
-  if (isHiddenPassive)
+  const unknown = [inputs, previous ?? {}]
+    .flatMap((one) => Object.entries(one))
+    .find(([, value]) => holdsUnknown(value));
+  if (isUnchanged && unknown) return { outcome: "unchanged" };
+  if (unknown && type.isPassive)
     return {
       outcome: "not looked at",
       why: "it contains a secret, or a value that is unknown until other resources are created",

@@ -1,8 +1,10 @@
-/** Replaces the secrets that Pulumi's preview hides with the values in the CIB, so that a dry run can use the inputs. */
+/** Replaces the secrets that Pulumi's preview hides, so that a dry run can use the inputs. */
 import type { Properties } from "../manifest/inputs";
 import type { Cib } from "../model/cib";
-import { secretPlaceholder } from "./secrets";
+import { containsSecret, secretPlaceholder } from "./secrets";
 import { unknownValue } from "../lifecycle/schema";
+import type { ResourceType } from "../lifecycle/resourceType";
+import type { z } from "zod";
 
 /** Agent options that are set through dedicated inputs instead of `options`. */
 const optionsWithOwnInput = /^(ip|cidr_netmask|nic|pcmk_host_(list|map))$/;
@@ -33,4 +35,15 @@ export function fillSecretsFromCib(cib: Cib, given: Properties): Properties {
       ]),
     ),
   };
+}
+
+/**
+ * The placeholder of a secret is a text, also where the input is a list or an object. Each input that no longer fits its
+ * schema becomes unknown, and the dry run calls no handler with an unknown input.
+ */
+export function withHiddenAsUnknown({ schema }: ResourceType, properties: Properties): Properties {
+  const hidden = Object.entries<z.ZodType>(schema.shape).filter(
+    ([name, field]) => containsSecret(properties[name]) && !field.safeParse(properties[name]).success,
+  );
+  return { ...properties, ...Object.fromEntries(hidden.map(([name]) => [name, unknownValue])) };
 }

@@ -1,17 +1,14 @@
 /** Recognizes the resources of a plan that belong to another cluster than the one in the dry run. */
 import type { Connection } from "../common/connection";
 import { holdsUnknown } from "../lifecycle/schema";
-import type { Properties } from "../manifest/inputs";
+import { connectionOf, type Properties } from "../manifest/inputs";
 import type { Sameness, ClusterRef } from "../model/identity";
 import type { ClusterSession } from "../session/clusterSession";
 import { guessSameness } from "../session/sameCluster";
 import type { Operation } from "./operation";
 import { secretPlaceholder } from "./secrets";
 
-export function hostsOf({ connection }: Properties): string[] | undefined {
-  const { hosts } = (connection ?? {}) as { hosts?: unknown };
-  return Array.isArray(hosts) ? hosts.map(String) : undefined;
-}
+export const hostsOf = (properties: Properties): string[] | undefined => connectionOf(properties)?.hosts.map(String);
 
 /** Whether the operation is left out of the dry run. `locateOperations` must have returned it. */
 export const belongsToOtherCluster = ({ cluster = "same" }: Operation): boolean => cluster !== "same";
@@ -27,9 +24,9 @@ export function locateOperations(session: ClusterSession, operations: readonly O
 }
 
 async function locate(session: ClusterSession, { inputs, previous }: Operation): Promise<Sameness> {
-  const hosts = hostsOf(inputs);
-  if (hosts === undefined || hosts.some(isHidden)) return "same";
-  const connection = withoutHiddenValues(inputs.connection as Connection, session.connection);
+  const planned = connectionOf(inputs);
+  if (planned === undefined || planned.hosts.some(isHidden)) return "same";
+  const connection = withoutHiddenValues(planned, session.connection);
   const { __cluster } = (previous ?? inputs) as Partial<ClusterRef>;
   return guessSameness(session, { connection, __cluster });
 }

@@ -9,7 +9,7 @@ import { groupByCluster } from "../session/sameCluster";
 import type { Operation } from "./operation";
 import { warmUpDryRun } from "./warmUp";
 import { observeShared } from "../cluster/cibReader";
-import type { Connection } from "../common/connection";
+import { connectionOf } from "../manifest/inputs";
 import { PacemakerError } from "../common/errors";
 import { timeoutAdvice } from "../common/timeoutFactor";
 import { withoutHiddenInputs } from "../lifecycle/boundary";
@@ -100,15 +100,16 @@ async function previewOutcome(deployment: Deployment, checked: CheckedResource):
 
 /** Starts preparing the dry run in the background if this resource will need one. */
 function warmUpIfNeeded(deployment: Deployment, checked: CheckedResource): void {
-  const { connection } = checked.inputs;
+  const connection = connectionOf(checked.inputs);
   const isWork = !checked.type.reviewChange && toOperations([checked]).some(changesCluster);
   if (
     deployment.checkedResources.isCountKnown() &&
     isWork &&
+    connection &&
     !holdsUnknown(connection) &&
     !deployment.pulumi.isForCliPreview()
   )
-    warmUpDryRun(deployment.session(connection as Connection));
+    warmUpDryRun(deployment.session(connection));
 }
 
 /** Previews each cluster of the program, if every resource has been checked and diffed. Returns the first refusal. */

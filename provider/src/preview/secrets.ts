@@ -56,7 +56,7 @@ export function parseChangedInputs(message: string): Differences | undefined {
   }
 }
 
-const containsSecret = (value: unknown): boolean =>
+export const containsSecret = (value: unknown): boolean =>
   value === secretPlaceholder ||
   (typeof value === "object" && value !== null && Object.values(value).some(containsSecret));
 

@@ -5,11 +5,11 @@ import { exceedsLimit, formatEffectVerb } from "../../preview/effects";
 import { shadowEffects, dryRunEffects, effectsForDisplay, dryRun } from "../../preview/dryRun";
 import { disruptionError } from "../../preview/disruption/error";
 import { findViolations } from "../../preview/disruption/violations";
-import type { OperationResult } from "../../preview/operation";
+import type { Operation, OperationResult } from "../../preview/operation";
 import { formatPreviewMarkdown, formatFailureMarkdown } from "./markdown";
 import { formatPreviewTable } from "./table";
 import { formatPreviewSvg } from "./svg";
-import { harmfulLosses, buildPreviewReport } from "./report";
+import { harmfulLosses, buildPreviewReport, buildReportWithoutCluster, type DryRunReport } from "./report";
 import { defineCommand, parseIntegerOption, type Output, type Cli } from "../command";
 import { connectionOptions, withConnection } from "../connection";
 import { readText, writeText } from "../files";
@@ -21,6 +21,8 @@ import { cliPreviewVariable } from "../../pulumi/host";
 import { maxDeclaredNodeLosses, simulateSurvival } from "../../preview/stoppedResources";
 import { belongsToOtherCluster } from "../../preview/otherClusters";
 import { findHealthyHelpers } from "./helpers";
+import { observeShared, type ClusterReader } from "../../cluster/cibReader";
+import { isBlankCluster } from "../../model/status";
 
 interface PreviewOptions extends StackChoice {
   /**
@@ -113,6 +115,12 @@ async function runPreview(cli: Cli, connection: Connection, options: PreviewOpti
     ? parsePlan(text, options.plan, await readStackStates(options, output))
     : preview;
   cli.pool.readInSessions();
+  if (await lacksCluster(cli.deployment.session(connection), planned)) {
+    printReport(buildReportWithoutCluster(connection.hosts, planned), new Set(), options, output);
+    if (options.maxDisruption === "stop" && options.survives === 0) return 0;
+    output.err("--max-disruption and --survives cannot be checked before the Cluster exists\n");
+    return limitExceededExitCode;
+  }
   const simulation = await dryRun(cli.deployment.session(connection), planned);
   const operations = simulation.results.map(({ operation }) => operation);
   const maxLostNodes = Math.max(options.survives, maxDeclaredNodeLosses(operations));
@@ -130,14 +138,7 @@ async function runPreview(cli: Cli, connection: Connection, options: PreviewOpti
       : undefined,
   );
   const excessiveEffects = report.effects.filter((effect) => exceedsLimit(effect, options.maxDisruption));
-  output.out(
-    options.format === "json"
-      ? `${JSON.stringify({ ...report, maxDisruption: options.maxDisruption, beyond: excessiveEffects }, undefined, 2)}\n`
-      : options.format === "markdown"
-        ? formatPreviewMarkdown(report, findHealthyHelpers(simulation))
-        : formatPreviewTable(report, findHealthyHelpers(simulation)),
-  );
-  if (options.svg !== undefined) writeText(options.svg, formatPreviewSvg(report));
+  printReport(report, findHealthyHelpers(simulation), options, output);
   warnAboutOtherClusters(simulation.results, output);
   const unchecked = simulation.results.filter(
     ({ unseen = "none" }) => disruptions.indexOf(unseen) > disruptions.indexOf(options.maxDisruption),
@@ -182,6 +183,28 @@ async function runPreview(cli: Cli, connection: Connection, options: PreviewOpti
     return limitExceededExitCode;
   }
   return report.results.some(({ outcome }) => outcome === "refused") ? 1 : 0;
+}
+
+/** Whether the plan creates a Cluster on hosts that have none yet, or whose host keys it has yet to trust. */
+async function lacksCluster(session: ClusterReader, planned: readonly Operation[]): Promise<boolean> {
+  const isFirstRun = planned.every(({ verb }) => verb === "create");
+  if (!isFirstRun || !planned.some(({ type }) => type.ownsConnection)) return false;
+  return observeShared(session).then(
+    ({ status }) => isBlankCluster(status),
+    () => true,
+  );
+}
+
+function printReport(
+  report: DryRunReport,
+  helpers: ReadonlySet<string>,
+  { format, maxDisruption, svg }: PreviewOptions,
+  { out }: Output,
+): void {
+  const beyond = report.effects.filter((effect) => exceedsLimit(effect, maxDisruption));
+  if (format === "json") out(`${JSON.stringify({ ...report, maxDisruption, beyond }, undefined, 2)}\n`);
+  else out((format === "markdown" ? formatPreviewMarkdown : formatPreviewTable)(report, helpers));
+  if (svg !== undefined) writeText(svg, formatPreviewSvg(report));
 }
 
 /**

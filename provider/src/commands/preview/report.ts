@@ -2,7 +2,7 @@
 import type { Outcome } from "../../manifest/typeFacts";
 import type { Disruption } from "../../model/disruption";
 import { formatEffectCounts, disruptionOf, formatEffect, type Effect } from "../../preview/effects";
-import type { Operation, DryRunResult } from "../../preview/operation";
+import type { Operation, OperationResult, DryRunResult } from "../../preview/operation";
 import { formatSkippedCommands } from "../../preview/shadow/systemd";
 import { describeTransitionDiff } from "../../preview/transitionDiff";
 import { belongsToOtherCluster } from "../../preview/otherClusters";
@@ -57,6 +57,33 @@ export interface DryRunReport {
   }[];
 }
 
+function toResourceResult({
+  operation,
+  outcome,
+  why = creationAssumption(operation, outcome),
+}: OperationResult): ResourceResult {
+  return {
+    urn: operation.urn,
+    name: operation.name,
+    resourceId: String(operation.inputs.resourceId),
+    kind: operation.type.name,
+    verb: operation.verb,
+    outcome,
+    ...(why === undefined ? {} : { why }),
+    ...(belongsToOtherCluster(operation) ? { isElsewhere: true as const } : {}),
+  };
+}
+
+/** Builds the report for a plan that forms its cluster, so that there is no CIB to copy yet. */
+export function buildReportWithoutCluster(hosts: readonly string[], operations: readonly Operation[]): DryRunReport {
+  const why =
+    'the cluster cannot be read before this resource exists, so nothing is simulated. "pulumi preview" describes it';
+  const results = operations.map((operation) =>
+    toResourceResult({ operation, outcome: "not looked at", ...(operation.type.ownsConnection && { why }) }),
+  );
+  return { hosts, nodes: [], results, effects: [], units: [], transitions: 0, before: {}, after: {}, stopped: {} };
+}
+
 /**
  * Builds the report from a dry run.
  *
@@ -87,16 +114,7 @@ export function buildPreviewReport(
   return {
     hosts,
     nodes: finalState.status.nodes.map(({ name }) => name),
-    results: results.map(({ operation, outcome, why = creationAssumption(operation, outcome) }) => ({
-      urn: operation.urn,
-      name: operation.name,
-      resourceId: String(operation.inputs.resourceId),
-      kind: operation.type.name,
-      verb: operation.verb,
-      outcome,
-      ...(why === undefined ? {} : { why }),
-      ...(belongsToOtherCluster(operation) ? { isElsewhere: true as const } : {}),
-    })),
+    results: results.map(toResourceResult),
     effects,
     ...(pendingText === undefined ? {} : { pending: pendingText }),
     units: formatSkippedCommands(skippedCommands),

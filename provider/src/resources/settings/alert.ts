@@ -106,7 +106,6 @@ export const alert = define<object>()({
   ...lifecycle,
 
   isPassive: true,
-  secretLists: ["recipients"],
   requiredFiles: ({ path }) => [String(path)],
 
   async read({ session, state }) {
