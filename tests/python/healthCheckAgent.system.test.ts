@@ -277,6 +277,7 @@ scenario(
   [{ othersCanServe: false }, "probe"],
   [{ minutes: 1 }, "probe no-standby"],
   [{ minutes: 1, othersCanServe: true, b: "banned", hasStuckMail: true }, "probe no-standby stuck-mail"],
+  [{ minutes: 1, othersCanServe: true, b: "suspected", hasStuckMail: true }, "probe no-standby stuck-mail"],
   [{ minutes: 1, ipOn: "b" }, "probe stuck-mail"],
   [{ minutes: 1, acceptsMail: false }, "probe"],
 );

@@ -168,8 +168,9 @@ class HealthCheck:
             alerts.publish_later(self.check, self.node, published, self.find_alerts if self.tests_intake else list)
 
     def find_alerts(self) -> List[str]:
+        suspected = {node for node, result in self.status.results.items() if result == "suspected"}
         found = {
-            "no-standby": bool(self.status.on_node(self.address, self.node)) and not self.has_better_node(),
+            "no-standby": bool(self.status.on_node(self.address, self.node)) and not self.has_better_node(suspected),
             "stuck-mail": alerts.has_stuck_mail(folder_of(self.status.unit_of(self.service), self.cache), self.cache),
         }
         return [word for word, applies in found.items() if applies]
