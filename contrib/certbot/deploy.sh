@@ -10,3 +10,15 @@ pulumi config set --stack "$stack" --path --secret tls.key <"$lineage/privkey.pe
 pulumi config set --stack "$stack" --path --secret tls.cert <"$lineage/fullchain.pem"
 # Changes of other resources wait until a person deploys them.
 pulumi up --stack "$stack" --yes --non-interactive --target '**:PostfixConfiguration::*'
+
+# That update also succeeds if a node is down. The state names the nodes that it has not reached.
+state=$(pulumi stack export --stack "$stack")
+nodes=$(printf %s "$state" | node --print '
+  JSON.parse(fs.readFileSync(0, "utf8")).deployment.resources
+    .filter(({ type }) => type.endsWith(":PostfixConfiguration"))
+    .flatMap(({ outputs }) => [outputs.pendingNodes ?? [], outputs.unlistedNodes ?? []].flat())
+    .join(", ")')
+if [ -n "$nodes" ]; then
+  echo "The new certificate has not reached $nodes. Run \"pulumi up\" in $PWD when every node can be reached." >&2
+  exit 1
+fi

@@ -23,6 +23,14 @@ groups:
         annotations:
           summary: "The next failure in the cluster {{ $labels.cluster }} would be an outage."
 
+      - alert: MailNodeOutdated
+        # A rollout sets this attribute on each node that it has not reached. It needs no health check.
+        expr: count by (cluster, node) (ha_cluster_pacemaker_node_attributes{name=~"pulumi-outdated-.+"})
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.node }} lacks current files. Run pulumi up --refresh."
+
       - alert: MailStuck
         expr: count by (cluster, node) (ha_cluster_pacemaker_node_attributes{name=~".+_alerts", value=~".*stuck-mail.*"})
         for: 5m

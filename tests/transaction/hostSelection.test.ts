@@ -7,6 +7,7 @@ import { PacemakerError, type ErrorKind } from "../../provider/src/common/errors
 import { FakeCluster, failed, type FakeNode } from "./fakeCluster";
 import { sessionFor } from "../support/deployment";
 import { withoutTimers } from "../support/clock";
+import { findStrayHosts } from "../../provider/src/diagnosis/strayHosts";
 
 const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
@@ -323,4 +324,20 @@ test("without quorum, a host that refuses logins does not hide what the other ho
   for (const node of others) answersMon(node, partitions[0]![1], fake);
   const { from, status } = await inspectCluster(handle(fake));
   assert.deepEqual([from, status.quorate], ["node-02", false]);
+});
+
+test("passes over a newly installed host that runs a cluster of its own, and reports it", async () => {
+  const fake = new FakeCluster();
+  const blank = new FakeCluster(["node1"]);
+  fake.nodes[0]!.online = false;
+  fake.dc = "node-02";
+  const session = sessionFor(fake.connection, (connection, address) =>
+    (address === "192.0.2.11" ? blank : fake).open(connection, address),
+  );
+  const observation = await observe(session);
+  assert.equal(observation.clusterNode.node, "node-02");
+  assert.deepEqual(
+    (await findStrayHosts(session, observation)).map(({ code, subject }) => [code, subject]),
+    [["stray-host", "192.0.2.11"]],
+  );
 });

@@ -1,6 +1,6 @@
 /** Converts the constraints in a CIB to declarations. */
 import type { Cib, Constraint } from "../model/cib";
-import { asTemporaryConstraint } from "../model/constraints";
+import { asTemporaryConstraint, isCurrentFilesRule } from "../model/constraints";
 import { parseBoolean, type Values } from "../model/values";
 import { formatRule } from "../model/ruleText";
 import { child, children } from "../model/xml";
@@ -17,7 +17,7 @@ import { fitDeclaration } from "./fit";
 import { toTypedValue } from "../model/typedValues";
 
 export function constraintDeclarations(cib: Cib): ConvertedObject[] {
-  return cib.constraints.map(convertConstraint);
+  return cib.constraints.filter(({ id }) => !isCurrentFilesRule(id)).map(convertConstraint);
 }
 
 /**

@@ -16,6 +16,7 @@ import { fitDeclaration } from "./fit";
 import { describeOperatorSettings } from "./parts";
 import { toTypedValue, toTypedValues } from "../model/typedValues";
 import { omit } from "./spelling";
+import { isOutdatedAttribute } from "../marks/outdated";
 
 const isValidId = (name: string): boolean => idSchema.safeParse(name).success;
 
@@ -114,7 +115,8 @@ export function nodeDeclarations(cib: Cib): ConvertedObject[] {
     ({ attributes: { id = "", uname: node = id, type = "member" } }) => {
       const { attributes, utilization } = nodeSettings(cib, node)!;
       const configured = unconditionalValues(attributes);
-      const agentFiltered = withoutAgentValues(omit(configured, ...nodeModes));
+      const marks = Object.keys(configured).filter(isOutdatedAttribute);
+      const agentFiltered = withoutAgentValues(omit(configured, ...nodeModes, ...marks));
       const ruleFiltered = withoutRuleBasedValues(attributes, agentFiltered.declarable);
       const capacity = withoutMeasuredNodeUtilization(cib, unconditionalValues(utilization));
       const inputs = {

@@ -3,6 +3,7 @@ import type { SchedulerSnapshot } from "../model/simulatedActions";
 import type { ClusterStatus } from "../model/status";
 import type { Observation } from "./observation";
 import { SharedRead } from "./sharedRead";
+import type { Cib } from "../model/cib";
 
 export interface Snapshot {
   readonly observation: Promise<Observation>;
@@ -13,6 +14,8 @@ export interface Snapshot {
 export class CibCache {
   /** The last status that was read. Unlike the snapshot, it is kept after a write. */
   lastStatus?: ClusterStatus;
+  /** The last CIB that was read, which is kept in the same way. */
+  lastCib?: Cib;
   /** The last known DC. It rarely changes, so its CIB can be requested before the status confirms it. */
   lastDc?: string;
 

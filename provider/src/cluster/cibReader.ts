@@ -104,6 +104,7 @@ async function readObservation(session: ClusterReader): Promise<Observation> {
     const text = await (earlyQuery && status.dc === expectedDc ? earlyQuery : query(status.dc));
     if (status.dc !== undefined) session.cibCache.lastDc = status.dc;
     const cib = parseToolOutput(clusterNode, "cibadmin", text, parseCib);
+    session.cibCache.lastCib = cib;
     // The secrets of this CIB were not known when the status was read.
     return { clusterNode, status: withPrintableReasons(clusterNode.host, status), cib, fullXml: text };
   });

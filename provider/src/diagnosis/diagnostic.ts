@@ -24,6 +24,8 @@ export type DiagnosticCode =
   | "node-shutdown"
   | "node-pending"
   | "node-unhealthy"
+  | "outdated-files"
+  | "stray-host"
   | "nodes-offline"
   | "nodes-standby"
   | "nodes-standby-on-fail"

@@ -5,7 +5,7 @@ import { parseCib, type Cib } from "../model/cib";
 import { parseOperationHistory, type PastOperation } from "../model/history";
 import { parsePlacement } from "../model/placement";
 import { parseSimulatedStatus } from "../model/simulatedStatus";
-import type { ClusterStatus } from "../model/status";
+import { isStrayOf, type ClusterStatus } from "../model/status";
 import {
   withNodeFailover,
   parseToolOutput,
@@ -101,5 +101,6 @@ async function readPartitions(session: NodeClient): Promise<Partition[]> {
     ),
   );
   const onlineCount = ({ status }: Partition): number => status.nodes.filter(({ online }) => online).length;
-  return views.sort((a, b) => onlineCount(b) - onlineCount(a));
+  const members = views.filter((view) => !views.some((other) => isStrayOf(view.status, other.status)));
+  return members.sort((a, b) => onlineCount(b) - onlineCount(a));
 }

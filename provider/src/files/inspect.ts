@@ -3,7 +3,7 @@ import { userOf } from "../common/connection";
 import { PacemakerError } from "../common/errors";
 import { timeoutAdvice } from "../common/timeoutFactor";
 import { isAddressAgent } from "../model/addresses";
-import { parseStatus, type ClusterStatus, type ResourceStatus } from "../model/status";
+import { isStrayOf, parseStatus, type ClusterStatus, type ResourceStatus } from "../model/status";
 import { asPacemakerError, noUsableHostError, type NodeClient } from "../cluster/nodes/nodeSet";
 import { findMaintenanceHold, findUnmanagedResources, type OperatorHold } from "../diagnosis/explain";
 import { inspectFiles, type FileInspection, type FileInspectionRequest, type FileScriptTarget } from "./script";
@@ -187,7 +187,9 @@ function chooseClusterStatus(answered: readonly InspectedHost[]): ClusterStatus 
       return [];
     }
   });
-  return statuses.find((status) => status.quorate) ?? statuses[0];
+  // A newly installed host has quorum in a cluster of its own.
+  const candidates = statuses.filter((status) => !statuses.some((other) => isStrayOf(status, other)));
+  return candidates.find((status) => status.quorate) ?? candidates[0];
 }
 
 /** Returns the name by which the cluster knows the inspected host, or the host's own name if no node matches. */

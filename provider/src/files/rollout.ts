@@ -41,6 +41,18 @@ export interface Activation {
   readonly byCluster?: () => Promise<void>;
 }
 
+/** Learns of each step that changes which nodes have the declared files. Its methods do not throw. */
+export interface RolloutObserver {
+  /** All checks have passed, and no file has been replaced. */
+  begin(): Promise<void>;
+  /** This node uses the new files, and others are still to come. */
+  updated(node: string): Promise<void>;
+  /** All nodes of the rollout use the new files. */
+  committed(): Promise<void>;
+  /** All nodes but these use the old files again. Returns whether the observer has undone its own changes. */
+  rolledBack(unrestored: readonly string[]): Promise<boolean>;
+}
+
 /** The settings of a rollout that are the same for all nodes. */
 export interface Rollout {
   /** The id of the resource. It is part of the names of the staged and backup files. */
@@ -50,6 +62,7 @@ export interface Rollout {
   /** Commands that must succeed on every node before any file is replaced. */
   readonly checks: readonly (readonly string[])[];
   readonly trial?: Trial | undefined;
+  readonly observer?: RolloutObserver;
   /** Whether nothing in the cluster uses the files yet, so that all nodes get them at once. */
   readonly isUnused?: (nodes: readonly NodeRollout[]) => boolean;
   /** If it is set, the resources of this cluster must keep running after each activation. A rollback recovers them. */
@@ -112,7 +125,7 @@ export async function rollOut(
   upToDate: readonly NodeRollout[] = [],
   lostDuringCleanup: readonly string[] = [],
 ): Promise<readonly string[]> {
-  const { resource, trial, watchedCluster } = rollout;
+  const { resource, trial, watchedCluster, observer } = rollout;
   const reports = await stageOnAllNodes(rollout, nodes, false);
   try {
     validateActivations(rollout, nodes, reports);
@@ -154,6 +167,7 @@ export async function rollOut(
     await assertServiceNotWorse?.();
     if (watched) await assertServicesKeepRunning(watchedCluster, watched);
   };
+  await observer?.begin();
   for (const wave of rollout.isUnused?.(nodes) ? [nodes] : nodes.map((node) => [node])) {
     const failure = (await Promise.allSettled(wave.map(update))).find((outcome) => outcome.status === "rejected");
     if (failure) {
@@ -166,7 +180,9 @@ export async function rollOut(
         asPacemakerError(failure.reason),
       );
     }
+    if (updated.length < nodes.length) for (const { at } of wave) await observer?.updated(at.node);
   }
+  await observer?.committed();
   const finished = await Promise.allSettled(nodes.map(({ at, all }) => finishFiles(at.target, all)));
   return nodes.flatMap(({ at }, index) => (finished[index]!.status === "rejected" ? [at.node] : []));
 }
@@ -305,7 +321,7 @@ async function unstage(nodes: readonly NodeRollout[]): Promise<void> {
  * which is a `HalfAppliedError` if the rollback failed on a node.
  */
 async function rollBack(
-  { watchedCluster }: Rollout,
+  { watchedCluster, observer }: Rollout,
   nodes: readonly UpdatedNode[],
   cause: PacemakerError,
 ): Promise<PacemakerError> {
@@ -333,6 +349,9 @@ async function rollBack(
     }),
   );
   const problems = problemsByNode.flat();
+  const unrestored = nodes.filter((_, index) => problemsByNode[index]!.length > 0).map(({ node }) => node.at.node);
+  if ((await observer?.rolledBack(unrestored)) === false)
+    problems.push("The marks of this rollout could not be removed from the CIB.");
   let recovered: readonly string[] = [];
   try {
     const watched = nodes.filter((node) => restored.has(node)).flatMap((node) => node.watched ?? []);

@@ -20,6 +20,7 @@ import { predecessorOf } from "../lifecycle/replacements";
 import { assertTextsSurvive } from "./cibText";
 import { assertAddressMayFloat } from "../lifecycle/floatingAddress";
 import { identityField } from "../cluster/nodes/identity";
+import { followOutdatedMarks } from "../files/marks";
 
 /** Records what a later step compares its result with. The connection of a `Cluster` may not lead to a cluster yet. */
 export async function beforeChange(session: ClusterSession, type: ResourceType): Promise<void> {
@@ -48,6 +49,7 @@ export function applyChange(
     });
     if (type.traits.setsUpNodes)
       await confirmNodeSetup(session, setupKey(type, inputs), (applied.outputs?.pendingNodes ?? []) as string[]);
+    if (type.traits.container || type.traits.constrains) await followOutdatedMarks(session);
     if (previous && "group" in previous && !("group" in inputs)) await leaveAbandonedGroup(session, inputs.resourceId);
     const isStaged = applied.isStaged === true && !(await reapplyDependents(session, inputs));
     return { ...applied, isStaged };

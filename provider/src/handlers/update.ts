@@ -54,7 +54,10 @@ export async function update(
   const { pushCount } = session.cibCache;
   const apply = (): ReturnType<typeof applyChange> =>
     applyChange(session, type, inputs, previous, urn).catch((error: unknown) => {
-      const isPartlyDone = session.cibCache.pushCount !== pushCount || error instanceof HalfAppliedError;
+      // A rollout undoes its own changes of the CIB, and says so if it could not.
+      const isPartlyDone = type.traits.managesFiles
+        ? error instanceof HalfAppliedError
+        : session.cibCache.pushCount !== pushCount;
       // The old state is marked incomplete, so that the next update finishes the change or reverts it.
       throw isPartlyDone && !isPartialError(error) ? partialError(type, previous, messageOf(error)) : error;
     });

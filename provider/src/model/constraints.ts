@@ -11,7 +11,12 @@ export interface Constraint {
   readonly isPlain: boolean;
   /** The constraint's complete XML element. */
   readonly element: XmlElement;
+  /** Whether the CIB has `loweredScore` for now. `attributes` and `element` have the declared score, INFINITY. */
+  readonly isLowered?: true;
 }
+
+/** Stands in for INFINITY while the preferred node lacks files (files/placement.ts). Its spelling is the mark. */
+export const loweredScore = "+0100000";
 
 const kindsByElementName: Readonly<Record<string, Constraint["kind"]>> = {
   rsc_colocation: "colocation",
@@ -25,9 +30,17 @@ export function parseConstraints(configuration: XmlElement): Constraint[] {
   return (child(configuration, "constraints")?.children ?? []).flatMap((element) => {
     const { name, attributes, children } = element;
     const kind = kindsByElementName[name];
-    return kind === undefined
-      ? []
-      : [{ kind, id: attributes.id ?? "", attributes, isPlain: children.length === 0, element }];
+    if (kind === undefined) return [];
+    const constraint: Constraint = {
+      kind,
+      id: attributes.id ?? "",
+      attributes,
+      isPlain: children.length === 0,
+      element,
+    };
+    if (kind !== "location" || attributes.score !== loweredScore) return constraint;
+    const declared = { ...attributes, score: "INFINITY" };
+    return { ...constraint, attributes: declared, element: { ...element, attributes: declared }, isLowered: true };
   });
 }
 
@@ -38,7 +51,7 @@ export function parseConstraints(configuration: XmlElement): Constraint[] {
 export interface TemporaryConstraint {
   /** The creator of the constraint. */
   readonly by: "operator" | "DRBD" | "provider";
-  /** The command that removes the constraint. Absent for DRBD, which removes its own constraints. */
+  /** The command that removes the constraint. Absent if only its creator should remove it. */
   readonly end?: string;
 }
 
@@ -51,6 +64,7 @@ export function asTemporaryConstraint({ kind, id, attributes }: Constraint): Tem
   // "pcs resource relocate run" removes its own constraints, unless it is interrupted.
   if (id.startsWith("pcs-relocate-")) return { by: "operator", end: "pcs resource relocate clear" };
   if (isHold(id) || id.startsWith(joiningBanPrefix)) return { by: "provider", end: `pcs constraint delete ${id}` };
+  if (isCurrentFilesRule(id)) return { by: "provider" };
   return isDrbdFenceConstraint(id) ? { by: "DRBD" } : undefined;
 }
 
@@ -62,6 +76,11 @@ export const holdIdPattern = /^pulumi-(deleting|waiting)-[0-9a-f]{8}-(.+)$/;
 
 /** The start of the id of a ban that keeps resources off a new node. See nodeSetup.ts. */
 export const joiningBanPrefix = "pulumi-joining-";
+
+/** The start of the id of the rule with which a stack prefers the nodes that have its files. See files/placement.ts. */
+export const currentFilesPrefix = "pulumi-current-";
+
+export const isCurrentFilesRule = (id: string): boolean => id.startsWith(currentFilesPrefix);
 
 export const isHold = (id: string): boolean => holdIdPattern.test(id);
 

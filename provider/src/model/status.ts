@@ -260,3 +260,11 @@ export function withoutPendingMonitors(status: ClusterStatus): ClusterStatus {
     resources: new Map([...status.resources].map(([id, resource]) => [id, dropPendingMonitor(resource)])),
   };
 }
+
+/** Whether the cluster has one node and no resource, like the one that Debian's packages start by themselves. */
+export const isBlankCluster = ({ nodes, resources }: ClusterStatus): boolean =>
+  nodes.length === 1 && resources.size === 0;
+
+/** Whether a host with the first status can be a newly installed machine that the other cluster misses. */
+export const isStrayOf = (own: ClusterStatus, { nodes }: ClusterStatus): boolean =>
+  isBlankCluster(own) && nodes.length > 1 && nodes.some(({ online }) => !online);

@@ -278,6 +278,31 @@ export function removeClusterMarks(names: readonly string[]): PcsCommand {
   return deleteByXPath(removalXPath(`//crm_config/*[@id="${clusterMarksSetId}"]`, anyOf("name", names)));
 }
 
+/** Sets a mark of a node, in the set that pcs and crm_attribute use too. */
+export function writeNodeMark(nodeId: string, name: string, value: string): PcsCommand {
+  return mergeInto("nodes", `<node id="${escapeXml(nodeId)}">${formatNodeSet(`nodes-${nodeId}`, name, value)}</node>`);
+}
+
+/** Removes a mark of a node, and its set if that becomes empty. */
+export function removeNodeMark(nodeId: string, name: string): PcsCommand {
+  return deleteByXPath(removalXPath(`//nodes/node[@id="${nodeId}"]/instance_attributes`, anyOf("name", [name])));
+}
+
+/** Sets a mark in the status section. Pacemaker removes it when the node leaves the cluster. */
+export function writeTransientNodeMark(nodeId: string, name: string): PcsCommand {
+  const id = escapeXml(nodeId);
+  const attributes = `<transient_attributes id="${id}">${formatNodeSet(`status-${nodeId}`, name, "true")}</transient_attributes>`;
+  return modify(`<node_state id="${id}">${attributes}</node_state>`, "--scope", "status");
+}
+
+export function removeTransientNodeMark(nodeId: string, name: string): PcsCommand {
+  return deleteByXPath(`//node_state[@id="${nodeId}"]/transient_attributes//nvpair[@name="${name}"]`);
+}
+
+function formatNodeSet(id: string, name: string, value: string): string {
+  return `<instance_attributes id="${escapeXml(id)}">${formatPairs([{ id: `${id}-${name}`, name, value }])}</instance_attributes>`;
+}
+
 /** Sets values in an attribute set that is a direct child of a configuration section, such as `crm_config`. */
 export function modifySectionSet(
   section: string,

@@ -113,6 +113,8 @@ export interface PostfixConfigurationArgs extends PostfixArgs, GateArgs {
 export interface PostfixConfigurationOutputs {
   /** Nodes that were offline and do not have the configuration yet. The next `pulumi up` writes it. */
   pendingNodes: string[] | undefined;
+  /** Nodes that may run the service, but got no files because they are not among `connection.hosts`. */
+  unlistedNodes: string[] | undefined;
   /**
    * Files that a refresh found changed, by node and path, without their content. The next `pulumi up` restores them.
    */
@@ -126,7 +128,7 @@ export class PostfixConfiguration extends resourceClass<
 >({
   type: "PostfixConfiguration",
   traits: filesTraits,
-  outputs: { pendingNodes: null, drift: null },
+  outputs: { pendingNodes: null, unlistedNodes: null, drift: null },
   secrets: (name) =>
     name === "maps" || name === "files"
       ? secretContents

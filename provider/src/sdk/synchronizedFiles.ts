@@ -52,7 +52,9 @@ export interface SynchronizedFilesArgs extends GateArgs {
   activate?: pulumi.Input<pulumi.Input<string>[] | undefined>;
   /**
    * The id of the resource that reads the files, as a plain string. Passing its `resourceId` output would start it
-   * before the files exist. The node where it runs is changed last. Default: the node with the most cluster addresses.
+   * before the files exist. The node where it runs is changed last. If it is the address, the Postfix or a required service
+   * of an `SmtpStack`, that stack prefers the nodes that have the files. Default: none, and the node with the most
+   * cluster addresses is changed last.
    */
   service?: pulumi.Input<string | undefined>;
 }
@@ -62,6 +64,8 @@ export interface SynchronizedFilesOutputs {
   files: Record<string, SynchronizedFile>;
   /** Nodes that were offline and do not have the files yet. The next `pulumi up` writes them. */
   pendingNodes: string[] | undefined;
+  /** Nodes that may run the service, but got no files because they are not among `connection.hosts`. */
+  unlistedNodes: string[] | undefined;
   /**
    * Files that a refresh found changed, by node and path, without their content. The next `pulumi up` restores them.
    */
@@ -86,6 +90,6 @@ export interface SynchronizedFilesOutputs {
 export class SynchronizedFiles extends resourceClass<SynchronizedFilesArgs, CommonOutputs & SynchronizedFilesOutputs>({
   type: "SynchronizedFiles",
   traits: filesTraits,
-  outputs: { pendingNodes: null, drift: null },
+  outputs: { pendingNodes: null, unlistedNodes: null, drift: null },
   secrets: (name) => (name === "files" ? secretContents : undefined),
 }) {}

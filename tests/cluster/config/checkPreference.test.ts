@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab } from "../../../lab";
-import { parseStatus } from "../../../provider/src/model/status";
 import {
   bothSuites,
   configuration,
@@ -11,25 +10,11 @@ import {
   onFileCluster,
   succeeded,
 } from "../../../harness/cluster";
-import { program, sh } from "../../../harness/postfix/stack";
+import { program } from "../../../harness/postfix/stack";
 import { assertUpToDate, deploy } from "./helpers";
+import { location, placementAfter, runningOn, standby, stickiness } from "./scheduler";
 
 const stack = (inputs: object) => program({ listeningPorts: [], healthCheck: {}, ...inputs });
-
-const location = (resource: string, node: string, score: number | string) =>
-  `cibadmin --create --scope constraints --xml-text '<rsc_location id="${resource}-${node}" rsc="${resource}" node="${node}" score="${score}"/>'`;
-const standby = (node: string) => `crm_attribute --node ${node} --name standby --update on`;
-const stickiness = (score: number | string) =>
-  `crm_attribute --type rsc_defaults --name resource-stickiness --update ${score}`;
-
-const advance = `crm_simulate --xml-file "$CIB_file" --simulate --save-output "$CIB_file.next"; mv "$CIB_file.next" "$CIB_file"`;
-
-/** The commands that put the stack on a node, and leave no constraint. */
-const runningOn = (node: string) => [
-  location("smtp_ip", node, "INFINITY"),
-  advance,
-  `cibadmin --delete --xml-text '<rsc_location id="smtp_ip-${node}"/>'`,
-];
 
 /** Records that the probe of the check on node-02 has found no agent. */
 const withoutAgent = `cibadmin --replace --xpath "//node_state[@uname='node-02']//lrm_resource[@id='smtp_check']" --xml-text '
@@ -37,14 +22,7 @@ const withoutAgent = `cibadmin --replace --xpath "//node_state[@uname='node-02']
     <lrm_rsc_op id="smtp_check_last_0" operation="monitor" operation_key="smtp_check_monitor_0" interval="0" call-id="1"
       rc-code="5" op-status="7" transition-key="1:1:7:x" transition-magic="7:5;1:1:7:x"/></lrm_resource>'`;
 
-/** Runs the commands on a copy of the CIB, in which node-02 then lacks the agent. Returns the nodes of each resource. */
-async function placement(lab: Lab, commands: readonly string[]): Promise<(id: string) => string[]> {
-  const script = `cibadmin --query >/run/copy.xml; export CIB_file=/run/copy.xml
-    { ${[...commands, withoutAgent, advance].join("\n")}; } >/dev/null
-    crm_mon --output-as=xml --inactive`;
-  const { resources } = parseStatus(await sh(lab, "node-01", script));
-  return (id) => resources.get(id)!.nodes.toSorted();
-}
+const placement = (lab: Lab, commands: readonly string[]) => placementAfter(lab, [...commands, withoutAgent]);
 
 /** @param postfix the id by which a constraint names Postfix */
 const situations = (postfix: string): Record<string, [commands: string[], node: string]> => ({

@@ -9,6 +9,8 @@ import { prepareLabs, startNode, stopNode, type Lab } from "../../../lab";
 import { waitUntil } from "../../../lab/wait";
 import { adminHost, Guide, monitoringHost, nodes, prepareMachines, runOn } from "./guide";
 import { startPebble } from "./pebble";
+import { assertPreviews, changesNodes, commonChanges, host, set, type Change } from "./previews";
+import { quoteArgv } from "../../../provider/src/common/quote";
 
 async function activeNode(lab: Lab, asked = "node-01"): Promise<string> {
   return (await runOn(lab, asked, "crm_resource --quiet --locate --resource smtp_ip")).trim();
@@ -41,6 +43,22 @@ async function awaitAlerts(lab: Lab, ...expected: string[]): Promise<void> {
   });
 }
 
+const changes: Record<string, Change> = {
+  ...commonChanges,
+  "fencing.package": [set("fencing.package", "sudo"), changesNodes],
+  "fencing.agent": [set("fencing.agent", "fence_missing"), /fence_missing/],
+  "fencing.options": [set("fencing.options.switch", "192.0.2.8"), /power .*its options is a secret/s],
+  "fencing.plugs": [set('fencing.plugs["node-01"]', "4"), /power +changed/],
+  withoutFencing: [set("withoutFencing", "true"), /power +deleted/],
+  fastTakeover: [set("fastTakeover", "true"), /fast-takeover/],
+  "another host": [set(host(3), "192.0.2.15"), changesNodes],
+  "a replaced host": [set(host(0), "192.0.2.15"), changesNodes],
+  "a removed host": [["rm", "--path", host(2)], changesNodes],
+};
+
+const check = "npx pulumi-pacemaker explain --check --connect";
+const update = "npx pulumi-pacemaker preview; pulumi up --refresh --yes";
+
 for (const suite of onlyOn("bookworm"))
   test(`the guide into production (${suite})`, async (t) => {
     // The relay runs in the base of a cluster node.
@@ -58,8 +76,14 @@ for (const suite of onlyOn("bookworm"))
     }
 
     await guide.makeProject();
-    for (let block = 0; block < 3; block += 1) await guide.follow("Configure the stack");
+    const configure = [1, 2, 3].map(() => guide.take("Configure the stack")).join("");
+    await guide.run(configure);
     assert.match(await guide.follow("Deploy"), /^PACEMAKER OK - /m);
+
+    await assertPreviews(t, changes, (change) =>
+      guide.run(`cp Pulumi.prod.yaml ~/saved.yaml; ${quoteArgv(["pulumi", "config", ...change])}
+        npx pulumi-pacemaker preview || :; mv ~/saved.yaml Pulumi.prod.yaml`),
+    );
 
     await t.test("a new and a renewed certificate reach every node, and no client sees an error", async () => {
       await guide.follow("Certificates");
@@ -123,7 +147,9 @@ for (const suite of onlyOn("bookworm"))
       const active = await activeNode(lab);
       assert.notEqual(active, before);
       await withoutErrors(async () => {
-        await guide.follow("Monthly updates", active);
+        const begin = guide.take("Monthly updates");
+        await guide.run(begin, active);
+        assert.match(await guide.run(begin, before), new RegExp(`^ *<node name="${active}".*>\n$`));
         await guide.follow("Monthly updates", active);
       });
       assert.notEqual(await activeNode(lab), active);
@@ -137,8 +163,31 @@ for (const suite of onlyOn("bookworm"))
       await runOn(lab, other, "crm_resource --wait");
       assert.match(await runOn(lab, other, "pcs stonith history"), new RegExp(`reboot of ${dead} successful`));
       assert.match(await banner(lab), /^220 mail\.example\.org/);
+
+      const renewal = await guide.run("certbot renew --force-renewal --no-random-sleep-on-renew");
+      assert.match(renewal, new RegExp(`error code 1.*The new certificate has not reached ${dead}`, "s"));
       await startNode(lab, dead);
+      await awaitAlerts(lab, `MailNodeOutdated on ${dead}`);
+      assert.match(await guide.run(`${check} || :`), new RegExp(`WARNING - ${dead} lacks the current files`));
+      await guide.run(update);
+      await deployedSerial(lab);
       await awaitAlerts(lab);
+    });
+
+    await t.test("a new state and passphrase take the running relay over", async () => {
+      const running = () => Promise.all(nodes.map((node) => runOn(lab, node, "pidof corosync master")));
+      const before = await running();
+      await guide.run("mkdir ~/lost; mv ~/.pulumi ~/.mail-passphrase ~/lost; cp Pulumi.prod.yaml ~/lost");
+      try {
+        await guide.follow("If the state is lost");
+        await guide.run(configure);
+        await guide.follow("If the state is lost");
+        assert.match(await guide.run(check), /^PACEMAKER OK/m);
+        assert.deepEqual(await running(), before);
+      } finally {
+        // Only the state that has formed the cluster takes it down.
+        await guide.run("rm -rf ~/.pulumi; mv ~/lost/.pulumi ~/lost/.mail-passphrase ~; mv ~/lost/*.yaml .");
+      }
     });
 
     await guide.follow("Remove the relay");

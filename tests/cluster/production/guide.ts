@@ -24,6 +24,7 @@ const replacements: [string | RegExp, string][] = [
   ["fencing.options.ip", "fencing.options.switch"],
   ["fencing.options.community", `fencing.options.password ${fenceAgent.password}`],
   [/(plugs\["(.*)"\]') \d/g, "$1 $2"],
+  [/^ *pulumi up/gm, "npx pulumi-pacemaker preview\n$&"],
   [/pulumi (up|destroy)|apt-get (install|upgrade)/g, "$& --yes"],
 ];
 
@@ -55,7 +56,11 @@ export class Guide {
 
   /** Runs the next block with the variables that the earlier ones have exported on that host. */
   follow(heading: string, host = adminHost): Promise<string> {
-    return runOn(this.lab, host, `touch ~/exports; . ~/exports\n${this.take(heading)}export -p >~/exports`);
+    return this.run(this.take(heading), host);
+  }
+
+  run(script: string, host = adminHost): Promise<string> {
+    return runOn(this.lab, host, `touch ~/exports; . ~/exports\n${script}\nexport -p >~/exports`);
   }
 
   /** The lab has no route to npm's registry, so this block runs outside of it, in the admin host's folder. */

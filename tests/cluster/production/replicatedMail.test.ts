@@ -1,14 +1,31 @@
 /** examples/replicated-mail from its own files, on two virtual machines and a container that votes. */
 import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import { onlyOn, succeeded } from "../../../harness/cluster";
 import { testLabName } from "../../../harness/cluster/labs";
-import { remarksOn } from "../../../harness/commands/command";
+import { oursIn, remarksOn } from "../../../harness/commands/command";
 import { exampleProject } from "../../../harness/examples/life";
 import { deliver, sendMessages } from "../../../harness/machines/mail";
 import { clusterNodes, otherNode, query, waitRedundant } from "../../../harness/machines/observe";
 import { openMachines, update } from "../../../harness/machines/project";
 import { labDown, resetsOf, secondDiskDevice, startNode, stopNode } from "../../../lab";
+import { assertPreviews, changesNodes, commonChanges, host, set, type Change } from "./previews";
+
+/** No machine of the lab has this address. */
+const newMachine = "192.0.2.19";
+
+const changes: Record<string, Change> = {
+  ...commonChanges,
+  quorumDevice: [set("quorumDevice", newMachine), changesNodes],
+  softdog: [set("softdog", "false"), /watchdog|it changes the nodes/],
+  gracePeriod: [set("gracePeriod", "10s"), /nft/],
+  disk: [set("disk", "/dev/ubdc"), /ubdc/],
+  "another host": [set(host(2), newMachine), /two nodes|it changes the nodes/],
+  "a replaced host": [set(host(1), newMachine), changesNodes],
+  "a removed host": [["rm", "--path", host(1)], /node/],
+};
 
 for (const suite of onlyOn("bookworm"))
   test(`examples/replicated-mail delivers the mail of a dead node (${suite})`, async (t) => {
@@ -23,6 +40,15 @@ for (const suite of onlyOn("bookworm"))
     succeeded(await update(project));
     const active = await waitRedundant(lab);
     assert.deepEqual(await remarksOn(project), []);
+
+    await assertPreviews(t, changes, async (change) => {
+      const file = join(project.dir, "Pulumi.test.yaml");
+      const saved = readFileSync(file);
+      succeeded(await project.pulumi(["config", ...change]));
+      const { stdout, stderr } = await oursIn(project, ["preview"]);
+      writeFileSync(file, saved);
+      return stdout + stderr;
+    });
 
     const accepted = await sendMessages(lab, 10);
     await stopNode(lab, active);

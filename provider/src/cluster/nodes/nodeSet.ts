@@ -4,7 +4,7 @@ import { PacemakerError, errorMessage, type ErrorKind } from "../../common/error
 import type { Reporter } from "../../common/reporter";
 import type { SecretSet } from "../../common/secretSet";
 import { scaleLimit } from "../../common/timeoutFactor";
-import { parseStatus, findCrmMonError, type ClusterStatus } from "../../model/status";
+import { isBlankCluster, isStrayOf, parseStatus, findCrmMonError, type ClusterStatus } from "../../model/status";
 import { XmlDepthError } from "../../model/xml";
 import { AllFailedError, firstSuccessful } from "../../ssh/hedge";
 import type { ExecOptions, Host } from "../../ssh/exec";
@@ -236,8 +236,27 @@ async function probeHost(session: NodeClient, address: string): Promise<ChosenNo
   const host = await session.nodes.open(session.connection, address);
   const clusterNode = await identifyNode(session, address, host);
   const status = await readStatus(clusterNode);
+  if (isBlankCluster(status)) await assertNotStray(session, address, status);
   assertSameCluster(session, clusterNode, status);
   return { clusterNode, status };
+}
+
+/** Throws if another host belongs to a cluster that misses a node, of which this host is then a new installation. */
+async function assertNotStray(session: NodeClient, address: string, status: ClusterStatus): Promise<void> {
+  const witnesses = session.connection.hosts
+    .filter((other) => other !== address)
+    .map(async (other) => {
+      const attempt = await connectToHost(session, other);
+      if ("clusterNode" in attempt && isStrayOf(status, await readPartitionStatus(attempt.clusterNode))) return other;
+      throw new Error(`${other} misses no node`);
+    });
+  const witness = await Promise.any(witnesses).catch(() => undefined);
+  if (witness !== undefined)
+    throw new PacemakerError(
+      "quorum",
+      `${address} runs a cluster of its own, as after a new installation. Add it to the cluster of ${witness} again.`,
+      address,
+    );
 }
 
 /**

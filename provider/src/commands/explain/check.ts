@@ -60,6 +60,7 @@ export async function judge(
     ...describeRemarks(explanation, "network-fault"),
     ...explanation.smtp.flatMap(describeSmtpWarnings),
     ...describeRemarks(explanation, "mail-stalls", "mail-waits", "certificate-expiry", "unguarded-node"),
+    ...describeRemarks(explanation, "stray-host", "outdated-files"),
     ...describeStopped(inspection, guards),
     ...(await findWeaknesses(services)),
   ];

@@ -19,8 +19,10 @@ import { defineCommand, type Output } from "../command";
 import { connectionOptions, stackOfConnection, withConnection } from "../connection";
 import type { StackChoice } from "../../pulumi/cli";
 import { exportClusterResources } from "../stackState";
-import { detectDrift } from "../status/drift";
+import { detectDrift, findMissingFiles } from "../status/drift";
 import { UsageError } from "../usage";
+import { diagnoseOutdatedNodes, readFileRevisions, type MissingFiles } from "../../diagnosis/outdatedNodes";
+import { findStrayHosts } from "../../diagnosis/strayHosts";
 
 export const explainCommand = defineCommand({
   usage: "[RESOURCE...] [--check] [--connect] [--json] [CONNECTION]",
@@ -33,8 +35,9 @@ mail, and whether that mail leaves.
                        (default: all resources)
   --check              print one line for a monitoring system, and exit with 0 (served,
                        with a standby), 1 (served, but the next failure is an outage,
-                       mail does not leave, or a certificate expires), 2 (not served,
-                       or a resource is missing) or 3 (could not ask)
+                       a node lacks files, mail does not leave, or a certificate
+                       expires), 2 (not served, or a resource is missing) or 3 (could
+                       not ask)
   --connect            also connect to the addresses of each Postfix stack from this
                        machine, which shows a firewall or a wrong route
   --json               print the result as JSON
@@ -91,7 +94,7 @@ async function check(
   const inspection = await inspectCluster(session);
   const known = listExplainableIds(inspection);
   const present = ids.filter((id) => known.includes(id));
-  const explanation = await collectExplanation(session, inspection, present, connect);
+  const explanation = await collectExplanation(session, inspection, present, connect, compared?.missingFiles);
   const subject: CheckSubject = {
     inspection,
     explanation,
@@ -112,11 +115,16 @@ async function check(
 async function compareWithStack(
   session: ClusterSession,
   stack: StackChoice,
-): Promise<Pick<CheckSubject, "missing" | "unread">> {
+): Promise<Pick<CheckSubject, "missing" | "unread"> & { missingFiles?: MissingFiles[] }> {
   const { found, problem } = await exportClusterResources(stack, session);
   if (problem !== undefined) return { missing: [], unread: [`the stack's state could not be read: ${problem}`] };
-  const drift = await detectDrift(session.deployment, found);
+  const { deployment } = session;
+  const [drift, missingFiles] = await Promise.all([
+    detectDrift(deployment, found),
+    findMissingFiles(deployment, found),
+  ]);
   return {
+    missingFiles,
     missing: drift.filter(({ isGone }) => isGone).map(({ resourceId }) => resourceId),
     unread: drift.flatMap((one) => (one.problem ? `${one.resourceId} could not be compared: ${one.problem}` : [])),
   };
@@ -127,17 +135,20 @@ async function collectExplanation(
   inspection: ClusterInspection,
   ids: readonly string[],
   connect: boolean,
+  missingFiles: readonly MissingFiles[] = [],
 ): Promise<Explanation> {
   const requested = requestedPrimitives(inspection, ids);
   const targets = findSmtpTargets(inspection).filter(
     ({ service, addressId }) => requested.has(service) || requested.has(addressId),
   );
-  const [smtp, standbys, queues, membership, network] = await Promise.all([
+  const [smtp, standbys, queues, membership, network, revisions, strayHosts] = await Promise.all([
     probeSmtp(session, inspection, targets),
     probeStandbys(session, inspection, targets),
     readServiceQueues(session, inspection, (id) => requested.has(id)),
     inspectMembership(session, inspection.from),
     surveyNetwork(session, inspection, (id) => requested.has(id)),
+    readFileRevisions(session, inspection),
+    findStrayHosts(session, inspection),
   ]);
   const [unmanaged, deliveries, unconnected] = await Promise.all([
     findUnmanagedServices(session, inspection, queues),
@@ -149,6 +160,8 @@ async function collectExplanation(
     ...unconnected.map(diagnoseFailedConnection),
     ...diagnoseDeliveries(inspection, queues, deliveries),
     ...membership,
+    ...strayHosts,
+    ...diagnoseOutdatedNodes(inspection.cib, requested, revisions, missingFiles),
     ...diagnoseReplicas(await readSpoolReplicas(session, inspection, queues)),
     ...diagnoseSpools(inspection.cib, queues),
   ];

@@ -7,6 +7,7 @@ import type { Properties } from "../../manifest/inputs";
 import { resourceTypes } from "../../resources/registry";
 import { asInputs } from "../../lifecycle/context";
 import type { SessionOwner } from "../../session/clusterSession";
+import type { MissingFiles } from "../../diagnosis/outdatedNodes";
 
 /** A resource from the stack's state, with its secrets in plaintext. */
 export interface StackResource {
@@ -42,15 +43,33 @@ export interface Drift {
  * Returns the drift of each resource that differs from the cluster. All are compared concurrently, so they share one
  * CIB read.
  */
-export async function detectDrift(
-  { transport, secrets }: SessionOwner,
-  declared: readonly StackResource[],
-): Promise<Drift[]> {
-  // Discard the messages that the `read` handlers log during a refresh. They do not belong in the report.
-  const muted = new Deployment({ transport, resourceTypes, sink: async () => undefined });
-  muted.secrets.add(() => secrets.list());
+export async function detectDrift(owner: SessionOwner, declared: readonly StackResource[]): Promise<Drift[]> {
+  const muted = mutedDeployment(owner);
   const compared = await Promise.all(declared.map((resource) => compareResource(muted, resource)));
   return compared.flat();
+}
+
+/** Compares the files on the nodes with the state. If they cannot be read, as without root, the state's own record counts. */
+export async function findMissingFiles(
+  owner: SessionOwner,
+  declared: readonly StackResource[],
+): Promise<MissingFiles[]> {
+  const muted = mutedDeployment(owner);
+  const lists = declared.map(async ({ kind, state }) => {
+    const type = resourceTypes.get(kind);
+    if (!type?.traits.managesFiles) return [];
+    const stored = asInputs(toJson(withoutHiddenInputs(state)));
+    const read = await type.read({ session: muted.session(stored.connection), state: stored }).catch(() => undefined);
+    return unfinishedNodes(read ?? stored).map((node): MissingFiles => [node, stored.resourceId]);
+  });
+  return (await Promise.all(lists)).flat();
+}
+
+/** Discards the messages that the `read` handlers log during a refresh. They do not belong in a report. */
+function mutedDeployment({ transport, secrets }: SessionOwner): Deployment {
+  const muted = new Deployment({ transport, resourceTypes, sink: async () => undefined });
+  muted.secrets.add(() => secrets.list());
+  return muted;
 }
 
 async function compareResource(

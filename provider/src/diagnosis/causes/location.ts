@@ -17,6 +17,7 @@ import {
 } from "./evidence";
 import { commandRemedy, operatorRemedy, subjectIs, type Diagnostic, type Remedy } from "../diagnostic";
 import { matchesResourcePattern } from "../../model/references";
+import { isCurrentFilesRule } from "../../model/constraints";
 
 /** Returns the nodes that location constraints exclude for the subjects, including by patterns, sets and rules. */
 export function locationCauses(evidence: Evidence, subjects: readonly string[]): NodeCause[] {
@@ -89,17 +90,23 @@ export function diagnosePromotionBans(
 }
 
 /** Returns the nodes that no location constraint allows, if the cluster is opt-in (`symmetric-cluster=false`). */
-export function optInCauses(evidence: Evidence, subjects: readonly string[], topLevelId: string): NodeCause[] {
+export function nodesNotOptedIn(evidence: ConfigurationEvidence, subjects: readonly string[]): string[] {
   const { placement } = evidence;
   if (!isFalse(placement.properties["symmetric-cluster"])) return [];
-  const constraints = findLocationConstraints(evidence, subjects);
-  const nodes = placement.nodes.filter(
-    ({ name }) => !constraints.some((constraint) => scoresOn(evidence, constraint, name).length > 0),
+  const constraints = findLocationConstraints(evidence, subjects).filter(
+    ({ attributes }) => !isCurrentFilesRule(attributes.id ?? ""),
   );
+  return placement.nodes
+    .map(({ name }) => name)
+    .filter((name) => !constraints.some((constraint) => scoresOn(evidence, constraint, name).length > 0));
+}
+
+export function optInCauses(evidence: Evidence, subjects: readonly string[], topLevelId: string): NodeCause[] {
+  if (!isFalse(evidence.placement.properties["symmetric-cluster"])) return [];
   return [
     {
       key: "symmetric-cluster",
-      nodes: nodes.map(({ name }) => name),
+      nodes: nodesNotOptedIn(evidence, subjects),
       diagnose: (excluded) => ({
         code: "opt-in-cluster",
         nodes: excluded,

@@ -8,6 +8,8 @@ import { poll } from "../../common/poll";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import { joiningBans, removeBans } from "../../model/nodeSetup";
 import { liveSession, type LiveCluster } from "./daemons";
+import { planOutdatedNodes } from "../../files/placement";
+import { readOutdatedMarks } from "../../marks/outdated";
 
 const timeoutSeconds = 60;
 
@@ -19,9 +21,13 @@ const timeoutSeconds = 60;
  */
 export async function forgetNode(cluster: LiveCluster, node: string): Promise<void> {
   const session = liveSession(cluster);
-  await transact(session, `remove ${node}`, ({ cib }) =>
-    removeBans(joiningBans(cib).filter((ban) => ban.node === node)),
-  );
+  await transact(session, `remove ${node}`, (observation) => [
+    ...removeBans(joiningBans(observation.cib).filter((ban) => ban.node === node)),
+    ...planOutdatedNodes(
+      observation,
+      readOutdatedMarks(observation.cib).filter((mark) => mark.node !== node),
+    ),
+  ]);
   const controllers = [...cluster.running].map((name) => ({ host: cluster.members.get(name)!.host, node: name }));
   const limitSeconds = scaleLimit(session.connection, timeoutSeconds);
   for await (const round of poll({ intervalMs: 300 })) {

@@ -16,10 +16,19 @@ import { filesTraits } from "../../manifest/traits";
 import type { ClusterStatus } from "../../model/status";
 import { isPackageFile } from "../../model/files";
 import { groupEntries } from "../../common/groups";
+import { RolloutRecord } from "../../files/record";
+import { sameIdReplacementInputs } from "../../lifecycle/replacements";
+import {
+  findNodesOnRecord,
+  findUnlistedNodes,
+  forgetFiles,
+  readMarkedNodes,
+  writeRevisions,
+  type RecordedFiles,
+} from "./outdatedNodes";
 
 /** The files that a resource declares, and how to check and activate them. */
-export interface DeclaredFiles extends Rollout {
-  readonly session: ClusterSession;
+export interface DeclaredFiles extends Rollout, RecordedFiles {
   /** The cluster resource whose node is updated last. */
   readonly active: string | undefined;
   /** Whether neither a check nor a restart shows that a service can start with the files. */
@@ -68,6 +77,8 @@ export function limitRolloutDisruption(
 export interface FilesOutputs {
   /** The nodes that were down and still need the files, or that became unreachable before the rollout finished. */
   pendingNodes?: string[];
+  /** The nodes that may run the reader of the files, and are not among `connection.hosts`. */
+  unlistedNodes?: string[];
   /** By node and path: a description of how the file differs from the declaration. It never includes file content. */
   drift?: Record<string, Record<string, string>>;
 }
@@ -154,23 +165,56 @@ async function rollOutFiles(
   const rolloutPlan = await planRollout(declared);
   const { open: outdated, done: upToDate } = buildNodeRollouts(declared, rolloutPlan);
   const previouslyLost = previous ? findNodesLostBeforeCleanup(rolloutPlan.nodes, previous) : [];
-  const lost = await rollOut(declared, outdated, upToDate, previouslyLost);
+  const { down, status } = rolloutPlan;
+  const unlisted = findUnlistedNodes(declared, rolloutPlan);
+  const record = new RolloutRecord(declared.session, declared.fileSet, {
+    outdated: declared.isFromUser ? outdated.map(({ at }) => at.node) : [],
+    down,
+    unlisted,
+    pendingBefore: previous?.pendingNodes ?? [],
+    isUpdate: previous !== undefined,
+    isQuorate: status?.quorate === true,
+  });
+  const lost = await rollOut({ ...declared, observer: record }, outdated, upToDate, previouslyLost);
+  await writeRevisions(
+    declared,
+    rolloutPlan.nodes.filter(({ node }) => !lost.includes(node)),
+  );
   await declared.afterRollout?.(rolloutPlan.nodes);
-  warnOfPendingNodes(declared.session, declared.resource, rolloutPlan.down);
-  warnOfUnlistedNodes(declared, rolloutPlan.unlisted);
-  const pendingNodes = [...rolloutPlan.down, ...lost];
-  // A rollout that only some nodes need completes files that were there before.
-  return { existed: upToDate.length > 0, outputs: pendingNodes.length > 0 ? { pendingNodes } : {} };
+  warnOfPendingNodes(declared.session, declared.resource, down);
+  // An unlisted node gets no mark if the reader of the files is banned from it.
+  const marked = unlisted.length > 0 ? await readMarkedNodes(declared, rolloutPlan) : [];
+  const unlistedNodes = unlisted.filter((node) => marked?.includes(node) ?? true);
+  warnOfUnlistedNodes(declared, rolloutPlan.unlisted, unlistedNodes);
+  const pendingNodes = [...new Set([...down, ...lost, ...record.unrecorded])];
+  return {
+    // A rollout that only some nodes need completes files that were there before.
+    existed: upToDate.length > 0,
+    outputs: { ...(pendingNodes.length > 0 && { pendingNodes }), ...(unlistedNodes.length > 0 && { unlistedNodes }) },
+  };
 }
 
 /** Compares the files on the nodes with the declaration. Returns the pending nodes and the drift, and warns of both. */
 async function readFiles(declared: DeclaredFiles, state: FilesOutputs): Promise<FilesOutputs> {
-  const { nodePlans, down, unlisted } = await planRollout(declared, false);
-  warnOfUnlistedNodes(declared, unlisted);
+  const rolloutPlan = await planRollout(declared, false);
+  const { nodePlans, down, unlisted } = rolloutPlan;
+  const onRecord = await findNodesOnRecord(declared, rolloutPlan);
+  warnOfUnlistedNodes(
+    declared,
+    unlisted,
+    unlisted.filter((node) => onRecord.includes(node)),
+  );
   const wasPending = state.pendingNodes ?? [];
-  const outdatedPlans = nodePlans.filter(({ plan }) => !isFilesPlanEmpty(plan));
+  // Only an update clears the record of a node, so the node needs one even if it has the files.
+  const outdatedPlans = nodePlans
+    .map((one) =>
+      isFilesPlanEmpty(one.plan) && onRecord.includes(one.target.node)
+        ? { ...one, plan: { ...one.plan, isUnfinished: true } }
+        : one,
+    )
+    .filter(({ plan }) => !isFilesPlanEmpty(plan));
   const pendingNodes = [
-    ...down.filter((node) => wasPending.includes(node)),
+    ...down.filter((node) => wasPending.includes(node) || onRecord.includes(node)),
     ...outdatedPlans.map(({ target }) => target.node).filter((node) => wasPending.includes(node)),
   ];
   const drift = Object.fromEntries(
@@ -298,9 +342,14 @@ function warnOfPendingNodes(session: ClusterSession, resource: string, nodes: re
   );
 }
 
-/** The cluster runs the package's agents on every node. A user's files may be meant for the listed nodes only. */
-function warnOfUnlistedNodes({ session, resource, look }: DeclaredFiles, nodes: readonly string[]): void {
-  if (nodes.length === 0 || !look.paths.some(isPackageFile)) return;
+/** The cluster runs the package's agents on every node. For a user's files, only the marked nodes count. */
+function warnOfUnlistedNodes(
+  { session, resource, look }: DeclaredFiles,
+  online: readonly string[],
+  marked: readonly string[],
+): void {
+  const nodes = look.paths.some(isPackageFile) ? online : marked;
+  if (nodes.length === 0) return;
   session.reporter.warnOnce(
     resource,
     `its files cannot be installed on ${nodes.join(", ")}: not among connection.hosts. Add its address, and run "pulumi up".`,
@@ -351,7 +400,10 @@ export function filesLifecycle<Inputs extends CommonInputs>(
       return { ...state, pendingNodes: undefined, drift: undefined, ...outputs };
     },
     // The files stay: a running service may still need them, and their original content is no longer known.
-    delete: () => Promise.resolve(),
+    async delete({ session, state }) {
+      if (sameIdReplacementInputs(session, state)) return;
+      await session.queue.locks.run(filesLock, () => forgetFiles(declareFiles(session, state)));
+    },
   };
 }
 

@@ -51,6 +51,7 @@ import { findServerProviders } from "./postfixServers";
 import { declaredFor } from "../../manifest/queries";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { ClusterStatus } from "../../model/status";
+import { readersOfFiles } from "../../postfix/fileReaders";
 
 const schema = inputsOf<PostfixConfigurationArgs>()({
   connection,
@@ -161,6 +162,8 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
   return {
     session,
     resource: resourceId,
+    fileSet: { key: `postfixConfiguration-${resourceId}`, readers: readersOfFiles(service, [main]) },
+    isFromUser: true,
     active: address ?? service,
     look: {
       paths: managedPostfixPaths(postfix),

@@ -10,6 +10,7 @@ import type { ClusterSession } from "../../session/clusterSession";
 import { isLauncher, packageOfLauncher, reprobedIds, withSource } from "../../postfix/agent/files";
 import { findInheritedLaunchers, removeFormerLibraries, reprobesOn } from "./agentFiles";
 import { isPackageFile } from "../../model/files";
+import { readersOfFiles } from "../../postfix/fileReaders";
 
 const schema = inputsOf<SynchronizedFilesArgs>()({
   connection,
@@ -48,7 +49,9 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
     if (previous && inputs.removeOnDelete) await removeUndeclaredFiles(session, inputs, previous, inputs);
     return applied;
   },
-  async delete({ session, state }) {
+  async delete(request) {
+    const { session, state } = request;
+    await lifecycle.delete(request);
     if (!state.removeOnDelete) return;
     const inherited = await findInheritedLaunchers(session, state.resourceId, state.files);
     // In an upgrade from 0.3.0 or earlier, the new resource has already replaced or removed all of these files.
@@ -91,6 +94,11 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
   return {
     session,
     resource: resourceId,
+    fileSet: {
+      key: `synchronizedFiles-${resourceId}`,
+      readers: readersOfFiles(service, Object.keys(inputs.files), activate),
+    },
+    isFromUser,
     active: service,
     folders,
     look: {
