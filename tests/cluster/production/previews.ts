@@ -9,8 +9,8 @@ export type Change = readonly [config: readonly string[], expected: RegExp];
 export const set = (key: string, value: string) => ["set", "--plaintext", "--path", key, value];
 export const host = (index: number) => `pacemaker:connection.hosts[${index}]`;
 
-export const changesNodes = /mail .*it\s+changes\s+the\s+nodes/s;
-const changesFiles = /smtp_postfix .*it\s+manages\s+files/s;
+export const changesNodes = /mail .*it changes the nodes.*In total: \d+ not simulated/s;
+const changesFiles = /smtp_postfix .*it manages files/s;
 const restartsAddress = /smtp_ip +changed; (restarts|moves)/;
 
 /** The keys that both examples have. */

@@ -239,8 +239,10 @@ export function summarizeReport({ effects, results }: DryRunReport): string {
     effects.filter(({ isUnit }) => isUnit).map(({ resource, from }) => [from.join(", "), resource]),
   );
   const refused = results.filter(({ outcome }) => outcome === "refused").length;
+  const unseen = results.filter(({ outcome, isElsewhere }) => outcome === "not looked at" && !isElsewhere).length;
+  const known = counts.length > 0 ? counts.join(", ") : "nothing stops, moves or starts";
   return [
-    counts.length > 0 ? counts.join(", ") : "nothing stops, moves or starts",
+    unseen > 0 ? `${unseen} not simulated, and otherwise ${known}` : known,
     ...[...unitsByNodes].map(([nodes, names]) => `systemd stops ${names.join(" and ")} on ${nodes}`),
     ...(refused > 0 ? [`${refused} refused`] : []),
   ].join("; ");
