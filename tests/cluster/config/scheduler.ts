@@ -9,7 +9,7 @@ export const standby = (node: string) => `crm_attribute --node ${node} --name st
 export const stickiness = (score: number | string) =>
   `crm_attribute --type rsc_defaults --name resource-stickiness --update ${score}`;
 
-const advance = `crm_simulate --xml-file "$CIB_file" --simulate --save-output "$CIB_file.next"; mv "$CIB_file.next" "$CIB_file"`;
+export const advance = `crm_simulate --xml-file "$CIB_file" --simulate --save-output "$CIB_file.next"; mv "$CIB_file.next" "$CIB_file"`;
 
 /** The commands that put the stack on a node, and leave no constraint. */
 export const runningOn = (node: string) => [

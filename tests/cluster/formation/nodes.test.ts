@@ -1,5 +1,7 @@
 /** Nodes join and leave a cluster that has fencing and serves mail. Each subtest continues from the one before it. */
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import { rebuildMachine, stopNode, type Lab } from "../../../lab";
 import {
@@ -27,6 +29,7 @@ import {
   smtpAfterFencing,
   withoutMissedGreeting,
 } from "../../../harness/formation/support";
+import { labConnection } from "../../../harness/cluster/project";
 
 const members = ["smtp_ip", "smtp_service"];
 
@@ -76,7 +79,7 @@ test(`the nodes of a Cluster change (${suite})`, async (t) => {
     project.writeProgram(programOf(numbers, inputs));
     const { output } = await withoutMissedGreeting(lab, async () => succeeded(await project.up([], long)));
     await assertNodes(lab, namesOf(...numbers));
-    assert.doesNotMatch(await cibText(lab), /pulumi-joining|fail-count/);
+    assert.doesNotMatch(await cibText(lab), /pulumi-(joining|outdated|current)|fail-count/);
     return output;
   };
 
@@ -113,6 +116,9 @@ test(`the nodes of a Cluster change (${suite})`, async (t) => {
     await shell(lab, "node-01", "crm_resource --wait");
     await stopNode(lab, "node-03");
     await waitUntilOffline(lab, "node-01", "node-03");
+    project.writeProgram(programOf([1, 2, 3]).replace("$myhostname declared", "$myhostname missed"));
+    succeeded(await project.up([], long));
+    assert.match(await cibText(lab), /pulumi-current-smtp_ip/);
     project.writeProgram(programOf([1, 3]));
     failedWith(await project.preview(), "removing node-02 would lose quorum");
     assert.match(await change([1, 2, 4]), /cannot be cleaned up/);
@@ -127,6 +133,13 @@ test(`the nodes of a Cluster change (${suite})`, async (t) => {
     await stopNode(lab, "node-04");
     await waitUntilOffline(lab, "node-01", "node-04");
     const key = await rebuildMachine(lab, "node-04");
+    await eventually("Debian's default cluster", () => shell(lab, "node-04", "crm_mon -1 | grep 'with quorum'"), 120);
+    const file = join(project.dir, "connection.json");
+    const hosts = hostsOf(4, 1, 2);
+    const hostKeys = Object.fromEntries(hosts.map((host, index) => [host, index === 0 ? key : lab.hostKeys[host]]));
+    writeFileSync(file, JSON.stringify({ ...labConnection(lab), hosts, hostKeys }));
+    const { stdout } = await oursIn(project, ["explain", "--check", "smtp_ip", "--connection", file]);
+    assert.match(stdout, /WARNING - .*192\.0\.2\.14 is among connection.hosts, but runs a cluster of its own/);
     project.writeProgram(programOf([1, 2, 4], "totem: { token: 4000 }"));
     failedWith(await project.up(), "[trust]", "not the one that was recorded", "machineId");
     await change([1, 2, 4], rebuilt);

@@ -29,7 +29,8 @@ for (const standby of ["cold", "hot"] as const)
     await stopNode(lab, "node-02");
     await waitMissed(lab, "node-02");
     const current = deliveryInputs(standby, { smtpd_banner: "$myhostname new" });
-    project.writeProgram(program({ ...current, postfix: { ...current.postfix, tls }, prefers }));
+    const stack = program({ ...current, postfix: { ...current.postfix, tls }, prefers });
+    project.writeProgram(stack);
     succeeded(await project.up(["--target", "**:PostfixConfiguration::*"]));
     assert.equal(await addressNode(lab), "node-01");
 
@@ -58,4 +59,20 @@ for (const standby of ["cold", "hot"] as const)
     assert.equal(await addressNode(lab), "node-03");
     assert.doesNotMatch(await sh(lab, "node-01", "cibadmin --query"), /pulumi-(outdated|current|exempt)/);
     await eventually("the check to pass", async () => (await checkLine(lab)).startsWith("0 ") || undefined);
+
+    if (standby === "cold") return;
+    await t.test("an active node that a rollout has missed is exempt until it leaves the cluster", async () => {
+      const hosts = lab.hosts.slice(0, 2);
+      const hostKeys = Object.fromEntries(hosts.map((host) => [host, lab.hostKeys[host]]));
+      project.writeProgram(`${stack}
+        new pacemaker.SynchronizedFiles("list", { files: { "/etc/postfix/list": { content: "" } },
+          connection: { ...connection, ...${JSON.stringify({ hosts, hostKeys })} } });`);
+      succeeded(await project.up());
+      await sh(lab, "node-01", "pcs constraint location smtp_ip prefers node-03=1000; crm_resource --wait");
+      assert.equal(await addressNode(lab), "node-03");
+      await sh(lab, "node-03", "systemctl restart pacemaker");
+      await waitOnline(lab);
+      await sh(lab, "node-01", "crm_resource --wait");
+      assert.equal(await addressNode(lab), "node-01");
+    });
   });

@@ -12,6 +12,7 @@ import { clusterNodes, otherNode, query, waitRedundant } from "../../../harness/
 import { openMachines, update } from "../../../harness/machines/project";
 import { labDown, resetsOf, secondDiskDevice, startNode, stopNode } from "../../../lab";
 import { assertPreviews, changesNodes, commonChanges, host, set, type Change } from "./previews";
+import { advance, location, placementAfter, standby } from "../config/scheduler";
 
 /** No machine of the lab has this address. */
 const newMachine = "192.0.2.19";
@@ -19,10 +20,10 @@ const newMachine = "192.0.2.19";
 const changes: Record<string, Change> = {
   ...commonChanges,
   quorumDevice: [set("quorumDevice", newMachine), changesNodes],
-  softdog: [set("softdog", "false"), /watchdog|it changes the nodes/],
-  gracePeriod: [set("gracePeriod", "10s"), /nft/],
-  disk: [set("disk", "/dev/ubdc"), /ubdc/],
-  "another host": [set(host(2), newMachine), /two nodes|it changes the nodes/],
+  softdog: [set("softdog", "false"), /no usable watchdog/],
+  gracePeriod: [set("gracePeriod", "10s"), /needs nftables in the kernel/],
+  disk: [set("disk", "/dev/ubdc"), /ubdc is not a block device/],
+  "another host": [set(host(2), newMachine), changesNodes],
   "a replaced host": [set(host(1), newMachine), changesNodes],
   "a removed host": [["rm", "--path", host(1)], /node/],
 };
@@ -36,6 +37,8 @@ for (const suite of onlyOn("bookworm"))
     const config = { ip: lab.floatingAddress, disk: secondDiskDevice, quorumDevice: lab.hosts[2]!, softdog: "true" };
     const twoNodes = { ...lab, hosts: lab.hosts.slice(0, 2) };
     const project = await exampleProject(t, twoNodes, { folder: "replicated-mail", config });
+    // The example trusts each host key at the first contact.
+    succeeded(await project.pulumi(["config", "rm", "--path", "pacemaker:connection.hostKeys"]));
 
     succeeded(await update(project));
     const active = await waitRedundant(lab);
@@ -54,9 +57,26 @@ for (const suite of onlyOn("bookworm"))
     await stopNode(lab, active);
     accepted.push(...(await sendMessages(lab, 1)));
     assert.deepEqual(await deliver(lab, otherNode(active), accepted), []);
+    await project.configure({ "postfix.smtpd_banner": "$myhostname changed" });
+    succeeded(await project.up(["--target", "**:PostfixConfiguration::*"], { timeoutSeconds: 900 }));
     await startNode(lab, active);
     assert.equal(await waitRedundant(lab), otherNode(active));
     assert.deepEqual(resetsOf(lab, otherNode(active)), []);
+
+    await t.test("the node that has missed the change is promoted only while the other cannot be", async () => {
+      const current = otherNode(active);
+      const nodesAfter = async (...commands: string[]) =>
+        (
+          await placementAfter(
+            lab,
+            commands.flatMap((one) => [one, advance, advance]),
+          )
+        )("smtp_service");
+      assert.deepEqual(await nodesAfter(location("smtp_ip", active, 10_000)), [current]);
+      assert.deepEqual(await nodesAfter(standby(current)), [active]);
+      const unstandby = `crm_attribute --node ${current} --name standby --delete`;
+      assert.deepEqual(await nodesAfter(standby(current), unstandby), [current]);
+    });
 
     succeeded(await project.destroy([], { timeoutSeconds: 900 }));
     for (const node of clusterNodes) await query(lab, node, 'test -z "$(pidof corosync sbd master)"');
