@@ -59,10 +59,9 @@ function filesMatching(pattern: string): string[] {
 
 async function main(): Promise<void> {
   const bin = await ensureConda(linters, console.log);
-  const env = { ...process.env, MYPYPATH: pythonRoot };
   const run = (tool: string, options: string[], files: string[]): void => {
     if (files.length === 0) return;
-    const { status, error } = spawnSync(join(bin, tool), [...options, ...files], { cwd: REPO, stdio: "inherit", env });
+    const { status, error } = spawnSync(join(bin, tool), [...options, ...files], { cwd: REPO, stdio: "inherit" });
     if (error) throw error;
     if (status !== 0) process.exitCode = 1;
   };
@@ -84,7 +83,7 @@ async function main(): Promise<void> {
   for (const group of new Set(python.map(groupOf)))
     run(
       "mypy",
-      ["--strict", "--follow-imports=silent", "--cache-dir=node_modules/.cache/mypy"],
+      group === "tests/python" ? ["--allow-untyped-defs", "--allow-untyped-calls"] : [],
       python.filter((file) => groupOf(file) === group),
     );
   run("shellcheck", [], filesMatching("*.sh"));

@@ -5,7 +5,7 @@ import { condaObstacle, ensureConda, type CondaEnvironment } from "./conda";
 const python36: CondaEnvironment = {
   name: "Python 3.6",
   // pcs depends on lxml, so the nodes have it.
-  packages: ["python=3.6.15", "lxml=4.6.3"],
+  packages: ["python=3.6.15", "lxml=4.6.3", "pytest=6.2.5"],
 };
 
 /** Why Python 3.6 cannot be had on this machine; undefined where it can. */

@@ -27,6 +27,11 @@ class Importer:
         path = str(module.__file__)
         exec(compile(self.files[path], path, "exec"), vars(module))
 
+    def get_source(self, name: str) -> str:
+        """A traceback gets its lines from here."""
+        path = name.replace(".", "/")
+        return self.files.get(f"{path}.py") or self.files.get(f"{path}/__init__.py", "")
+
     def get_data(self, path: str) -> bytes:
         return self.files[path].encode()
 

@@ -10,15 +10,20 @@ const packageName = "pulumi_pacemaker";
 export const shellLibrary = (name: string): string => readNodeScript(join(__dirname, packageName, "shell"), name);
 
 /** Returns a candidate path for each name that a Python module imports, and for each shell file that it names. */
-function referencesOf(path: string, source: string): string[] {
-  const imports = [...source.matchAll(/^ *from (pulumi_pacemaker\S*) import (\([^)]*|.*)/gm)];
-  const modules = imports.flatMap(([, from, names]) => [
-    from!,
-    ...names!.match(/\w+/g)!.map((one) => `${from}.${one}`),
-  ]);
+export function referencesOf(path: string, source: string): string[] {
+  const namesIn = (list: string): string[] => (list.match(/[\w.]+/g) ?? []).map((name) => name.replaceAll(".", "/"));
+  const plain = [...source.matchAll(/^ *import (.*)/gm)].flatMap(([, names]) => namesIn(names!));
+  const selective = [...source.matchAll(/^ *from (\.*)(\S*) import (\([^)]*|.*)/gm)].flatMap(
+    ([, dots, from, names]) => {
+      const origin = posix.join(dots ? path : "", "../".repeat(dots!.length), ...namesIn(from!));
+      return [origin, ...namesIn(names!).map((name) => posix.join(origin, name))];
+    },
+  );
+  // A name with a capital letter is no module, but would be found on a file system that ignores case.
+  const modules = [...plain, ...selective].filter((name) => name.startsWith(packageName) && !/[A-Z]/.test(name));
   return [
     `${posix.dirname(path)}/__init__.py`,
-    ...modules.map((name) => `${name.replaceAll(".", "/")}.py`),
+    ...modules.flatMap((name) => [`${name}.py`, posix.join(name, "__init__.py")]),
     ...[...source.matchAll(/"(\w+\.sh)"/g)].map(([, name]) => `${packageName}/shell/${name}`),
   ];
 }
@@ -33,8 +38,8 @@ export function programOf(entry: string, scale?: TimeoutScale, args?: readonly s
   const files: Record<string, string> = {};
   const paths = new Set([`${packageName}/__init__.py`, `${packageName}/${entry.replaceAll(".", "/")}.py`]);
   for (const path of paths) {
-    // Skip the imported names that are classes or functions. Module names are in lower case.
-    if (/[A-Z]\w*\.py$/.test(path) || !existsSync(join(__dirname, path))) continue;
+    // Skip the imported names that are functions.
+    if (!existsSync(join(__dirname, path))) continue;
     files[path] = readNodeScript(__dirname, path);
     for (const reference of referencesOf(path, files[path])) paths.add(reference);
     if (scale && path.endsWith("/limits.py"))

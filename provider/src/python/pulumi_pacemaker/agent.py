@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any, Callable
 
 from pulumi_pacemaker.base.cache import Cache, stamp_of
+from pulumi_pacemaker.base.log import log_exception
 from pulumi_pacemaker.pacemaker import background, ocf
 
 # The resident process ends if a monitor is this late, as in maintenance mode.
@@ -44,8 +45,8 @@ def succeeds(action: str, work: Callable[[], object]) -> bool:
     try:
         work()
         return True
-    except Exception as error:
-        syslog.syslog(syslog.LOG_ERR, f"the {action} operation could not finish: {error!r}")
+    except Exception:
+        log_exception(f"the {action} operation could not finish")
         return False
 
 

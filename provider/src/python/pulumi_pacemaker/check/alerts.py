@@ -9,6 +9,7 @@ import syslog
 from typing import Callable, List, Optional
 
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.log import log_exception
 from pulumi_pacemaker.delivery.report import is_passive, waiting_mail
 from pulumi_pacemaker.delivery.stalls import Survey
 from pulumi_pacemaker.pacemaker import background, cluster
@@ -45,8 +46,8 @@ def publish_later(check: str, node: str, published: str, find: Callable[[], List
             words = " ".join(find())
             if words != published:
                 cluster.publish(attribute_of(check), node, words)
-        except Exception as error:
-            syslog.syslog(syslog.LOG_WARNING, f"{attribute_of(check)} is out of date: {error!r}")
+        except Exception:
+            log_exception(f"{attribute_of(check)} is out of date", syslog.LOG_WARNING)
 
     file = state_folder() / f"{check}.reporter"
     if background.note_of(file) is None:

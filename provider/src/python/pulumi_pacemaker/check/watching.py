@@ -2,11 +2,11 @@
 
 import json
 import sys
-import syslog
 import time
 from typing import Optional
 
 from pulumi_pacemaker.base.cache import stamp_of
+from pulumi_pacemaker.base.log import log_exception
 from pulumi_pacemaker.check import bans
 from pulumi_pacemaker.check.brief import Brief, attribute_of, brief_from
 from pulumi_pacemaker.check.memory import remove
@@ -27,7 +27,7 @@ class Watching:
         background.replace(self.brief, json.dumps([time.monotonic() + interval + seconds("timeout"), brief]))
         error = self.error.read_text() if self.error.exists() else ""
         remove(self.error)
-        settings = f"{interval} {stamp_of(sys.argv[0])}"
+        settings = f"{interval} {stamp_of(sys.argv[0], sys.executable)}"
         if background.note_of(self.process) != settings:
             background.kill(self.process)
             background.spawn(lambda: background.register(self.process, settings), lambda: self.run(brief, interval))
@@ -39,7 +39,7 @@ class Watching:
 
             Watcher(self.check, interval, brief).watch(self.news)
         except Exception as error:
-            syslog.syslog(syslog.LOG_ERR, f"the test of the network has ended: {error!r}")
+            log_exception("the test of the network has ended")
             self.error.write_text(repr(error))
             bans.lift(self.check)
         finally:

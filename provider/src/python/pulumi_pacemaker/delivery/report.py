@@ -74,7 +74,7 @@ def waiting_mail(settings: Dict[str, str], is_passive: bool) -> Optional[Dict[st
     if not messages:
         return None
     oldest = heapq.nsmallest(MOST_MESSAGES, messages, key=lambda one: one.entered)
-    scan_seconds = queued.seconds_of(settings.get("queue_run_delay", "300s"))
+    scan_seconds = seconds_of(settings.get("queue_run_delay", ""), 300)
     due = min(one.due + scan_seconds if one.queue == "deferred" else one.entered for one in messages)
     reasons = (deferral.reason for one in oldest for deferral in queued.deferrals_of(queue, one))
     reason = next(reasons, "") or (pickup_failure(settings) if oldest[0].queue == "maildrop" else "")

@@ -78,9 +78,3 @@ def deferrals_of(directory: str, message: Message) -> List[Deferral]:
     records = re.findall(r"(?ms)^recipient=(.*?)$.*?^status=(.*?)$.*?^reason=(.*?)$", text.decode("utf-8", "replace"))
     suspended = "delivery temporarily suspended: "
     return [Deferral(recipient, reason.replace(suspended, "", 1), status) for recipient, status, reason in records]
-
-
-def seconds_of(value: str) -> int:
-    """Converts a time of main.cf whose default unit is seconds."""
-    units = dict(s=1, m=60, h=3600, d=86400, w=604800)
-    return int(value[:-1]) * units[value[-1]] if value[-1] in units else int(value)

@@ -15,6 +15,7 @@ from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.library import shell_library
 from pulumi_pacemaker.pacemaker import cluster, ocf, ties
 from pulumi_pacemaker.postfix import instance, queued
+from pulumi_pacemaker.postfix.configuration import seconds_of
 
 # Postfix's pickup looks at the maildrop queue this often.
 PICKUP_SECONDS = 60
@@ -72,7 +73,7 @@ def is_due(folder: str, ended: Path, cache: Cache) -> bool:
     if pause >= PICKUP_SECONDS and any(queued.messages(queue, *queued.FLOWING)):
         return True
     has_due_mail = any(one.due <= now for one in queued.messages(queue, "deferred"))
-    return has_due_mail and pause >= queued.seconds_of(instance.setting(folder, "queue_run_delay", cache))
+    return has_due_mail and pause >= seconds_of(instance.setting(folder, "queue_run_delay", cache), 300)
 
 
 def unknown_member(status: cluster.Status, service: str, known: List[str]) -> Optional[str]:

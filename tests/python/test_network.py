@@ -1,6 +1,5 @@
-"""Tests the decisions of the network's sensor and bans on a simulated network. The modules are on the PYTHONPATH."""
+"""Tests the decisions of the network's sensor and bans on a simulated network."""
 
-import importlib
 import os
 import tempfile
 import unittest
@@ -8,11 +7,10 @@ from types import SimpleNamespace
 from typing import Any, Dict, Iterable, List, Set
 from unittest.mock import patch
 
-kernel = importlib.import_module("pulumi_pacemaker.network.kernel")
-attachment = importlib.import_module("pulumi_pacemaker.network.attachment")
-sensor = importlib.import_module("pulumi_pacemaker.network.sensor")
-bans = importlib.import_module("pulumi_pacemaker.check.bans")
-Attachment, Route = attachment.Attachment, kernel.Route
+from pulumi_pacemaker.check import bans
+from pulumi_pacemaker.network import attachment, kernel, sensor
+from pulumi_pacemaker.network.attachment import Attachment
+from pulumi_pacemaker.network.kernel import Route
 
 ADDRESS, GATEWAY, OWN, PEER, CLIENT = (f"198.51.100.{host}" for host in (25, 1, 11, 12, 99))
 SUBNET = Route("198.51.100.0/24", "eth1", "", OWN)
@@ -96,9 +94,13 @@ class BansTest(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.addCleanup(patch.stopall)
-        os.environ.update(
-            HA_RSCTMP=folder.name, OCF_RESKEY_CRM_meta_on_node="a", OCF_RESKEY_address="ip", OCF_RESKEY_service="mx"
-        )
+        patch.dict(
+            os.environ,
+            HA_RSCTMP=folder.name,
+            OCF_RESKEY_CRM_meta_on_node="a",
+            OCF_RESKEY_address="ip",
+            OCF_RESKEY_service="mx",
+        ).start()
         self.now, self.can_serve = 1000.0, True
         self.results: Dict[str, str] = {}
         patch(
@@ -114,7 +116,9 @@ class BansTest(unittest.TestCase):
         count = 0
         for _ in range(seconds):
             self.now += 1
-            status = SimpleNamespace(online={"a", "b"}, nodes={"a", "b"}, results=dict(self.results), read=self.now)
+            status: Any = SimpleNamespace(
+                online={"a", "b"}, nodes={"a", "b"}, results=dict(self.results), read=self.now
+            )
             others = {node: {ADDRESS: Attachment(other)} for node in reporting}
             self.bans.review(status, {ADDRESS: Attachment(own)}, others, self.now)
             count += self.results.get("a") == "banned"
@@ -154,6 +158,3 @@ class BansTest(unittest.TestCase):
         self.banned_seconds(10, "down", "")
         self.assertEqual(self.banned_seconds(100, "", ""), 100)
         self.assertFalse(bans.ban_file("check").exists())
-
-
-unittest.main()

@@ -1,0 +1,90 @@
+"""When a stop waits for sessions, and when a drain begins, on the node "a" of a simulated cluster."""
+
+import os
+import time
+
+import pytest
+
+from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.pacemaker import cluster
+from pulumi_pacemaker.postfix import instance
+from pulumi_pacemaker.tasks import drain
+from pulumi_pacemaker.tasks.stack import Stack
+
+ADDRESS = """<primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2">
+    <instance_attributes><nvpair name="ip" value="192.0.2.25"/></instance_attributes></primitive>"""
+CHECK = """<primitive id="check" class="ocf" provider="pulumi-pacemaker" type="check">
+    <instance_attributes><nvpair name="service" value="mx"/></instance_attributes></primitive>"""
+POSTFIX = '<primitive id="mx" class="systemd" type="postfix"/>'
+MILTER = '<primitive id="milter" class="systemd" type="opendkim"/>'
+COLD = f'<resources><group id="g">{ADDRESS}{MILTER}{POSTFIX}</group>{CHECK}</resources>'
+HOT = f"""<resources>{ADDRESS}<clone id="c">{POSTFIX}</clone></resources>
+    <constraints><rsc_colocation rsc="ip" with-rsc="c" score="INFINITY"/>
+    <rsc_colocation id="colocation-vip-ip-network" rsc="vip" with-rsc="ip" score="INFINITY"/></constraints>"""
+
+
+def planned_stops(monkeypatch, configuration=COLD, stops="mx@a ip@a", failed="", verdict="passed", quorum="true"):
+    resource = '<resource id="{}" role="Started" managed="true" failed="{}"><node name="a"/></resource>'
+    resources = "".join(resource.format(one, str(one == failed).lower()) for one in ("ip", "milter", "mx", "vip"))
+    actions = "".join(
+        '<rsc_action resource="{}" op="stop" node="{}"/>'.format(*one.split("@")) for one in stops.split()
+    )
+    outputs = {
+        "crm_mon": f'<r><summary><current_dc with_quorum="{quorum}"/></summary>{resources}</r>',
+        "crm_simulate": f"<r><transition>{actions}</transition></r>",
+        "cibadmin": f"""<cib><configuration>{configuration}</configuration><status><node_state uname="a">
+            <transient_attributes><instance_attributes><nvpair name="check" value="{verdict}"/>
+            </instance_attributes></transient_attributes></node_state></status></cib>""",
+    }
+    monkeypatch.setattr(cluster, "run", lambda argv: outputs[argv[0]].encode())
+    monkeypatch.setenv("OCF_RESKEY_CRM_meta_on_node", "a")
+    monkeypatch.setenv("OCF_RESKEY_service", "mx")
+    stack = Stack()
+    return [] if stack.has_fault() else sorted(stack.stopping())
+
+
+@pytest.mark.parametrize(
+    "facts, expected",
+    [
+        pytest.param({}, ["ip", "mx"], id="a move"),
+        pytest.param(dict(stops="mx@a"), ["mx"], id="a restart of Postfix"),
+        pytest.param(dict(configuration=HOT, stops="ip@a mx:1@b"), ["ip"], id="a move in hot standby"),
+        pytest.param(dict(stops="grace@a"), [], id="the agent's own stop"),
+        pytest.param(dict(stops="grace@a mx@b"), [], id="a change from hot to cold standby"),
+        pytest.param(dict(failed="mx"), [], id="a crash"),
+        pytest.param(dict(failed="milter"), [], id="a failed milter"),
+        pytest.param(dict(configuration=HOT, failed="vip"), [], id="a failed network member in hot standby"),
+        pytest.param(dict(verdict="banned"), [], id="a ban by the health check"),
+        pytest.param(dict(quorum="false"), [], id="a loss of quorum"),
+    ],
+)
+def test_which_stops_wait_for_sessions(monkeypatch, facts, expected):
+    assert planned_stops(monkeypatch, **facts) == expected
+
+
+def write(path, seconds_from_now):
+    path.parent.mkdir(exist_ok=True)
+    path.touch(0o700)
+    os.utime(str(path), (0, time.time() + seconds_from_now))
+
+
+@pytest.mark.parametrize("delay", ["5m", "soon", ""])
+@pytest.mark.parametrize(
+    "queue, due_in, ended_ago, expected",
+    [
+        pytest.param("maildrop", 0, None, True, id="new mail from cron"),
+        pytest.param("maildrop", -90, 30, False, id="mail that the last drain has just left in maildrop"),
+        pytest.param("deferred", -1, 310, True, id="deferred mail whose time has come"),
+        pytest.param("deferred", 600, None, False, id="deferred mail before its time"),
+        pytest.param("deferred", -1, 200, False, id="deferred mail before the next queue run"),
+        pytest.param("hold", -600, None, False, id="mail on hold"),
+    ],
+)
+def test_which_mail_starts_a_drain(monkeypatch, tmp_path, delay, queue, due_in, ended_ago, expected):
+    """An invalid queue_run_delay counts as Postfix's default, which is five minutes."""
+    write(tmp_path / queue / "A1", due_in)
+    if ended_ago is not None:
+        write(tmp_path / "ended", -ended_ago)
+    settings = {"queue_directory": str(tmp_path), "queue_run_delay": delay}
+    monkeypatch.setattr(instance, "setting", lambda _, name, cache: settings[name])
+    assert drain.is_due("", tmp_path / "ended", Cache()) == expected
