@@ -30,6 +30,7 @@ import { checkLine, ours } from "../../../harness/commands/command";
 import {
   addressLeaves,
   addressNode,
+  checkLog,
   drill,
   everywhere,
   freshLabForChecks,
@@ -38,17 +39,19 @@ import {
   program,
   sh,
 } from "../../../harness/postfix/stack";
+import { installPackage } from "../../../harness/cluster/packages";
+import { read } from "../../docs/pages";
 
 const suite = oneSuite("trixie");
 const pauseTable = "pulumi-pacemaker-smtp_service-pause";
 const ip6 = "2001:db8::25";
 
 /** Opens a session that says nothing, until the test ends. */
-async function openIdleSession(t: TestContext, lab: Lab): Promise<void> {
+async function openIdleSession(t: TestContext, lab: Lab, port = 25): Promise<void> {
   const [file = "", ...args] = inNamespace(lab.namespace, [
     "bash",
     "-c",
-    `exec cat </dev/tcp/${lab.floatingAddress}/25`,
+    `exec cat </dev/tcp/${lab.floatingAddress}/${port}`,
   ]);
   const child = spawn(file, args, { stdio: ["ignore", "pipe", "ignore"] });
   t.after(() => child.kill());
@@ -233,6 +236,47 @@ test(`gracePeriod (${suite})`, async (t) => {
     await liftBan(lab, "cold");
     assert.match((await ourTables(lab))[next]!, /^table inet \S+-noreset\n$/);
   });
+
+  await t.test("no client of haproxy with the manual's settings sees an error in a slow move", async (t) => {
+    const node = await addressNode(lab);
+    const { name, address } = lab.nodes.findLast((one) => one.name !== node)!;
+    const [, settings] = /```haproxy\n(.*?)```/s.exec(read("docs/postfix-moves.md"))!;
+    const text = `listen mail\nbind :2526\n${settings}server stack ${lab.floatingAddress}:25`;
+    t.after(() => sh(lab, name, "systemctl disable --now haproxy"));
+    await installPackage(lab, name, "haproxy", `echo '${text}' >/etc/haproxy/haproxy.cfg; systemctl restart haproxy`);
+    const { errors } = await underLoad(lab, { recipient, host: address, port: 2526 }, async () => {
+      await beginSlowMove(t, lab, node);
+      await addressLeaves(lab, node);
+    });
+    await liftBan(lab, "cold");
+    assert.deepEqual(errors, []);
+  });
+
+  await t.test("an update removes a service that has a session, and the other port stays served", async (t) => {
+    const withService = (fields: string | null) =>
+      program({ ...graceful, postfix: { ...graceful.postfix, master: { "2527/inet": fields } } });
+    await up(withService("n - y - - smtpd"));
+    await openIdleSession(t, lab, 2527);
+    const [node, before] = [await addressNode(lab), await masters(lab)];
+    project.writeProgram(withService(null));
+    const { output } = succeeded(await project.preview());
+    assert.equal(output.includes(`on ${node}, a plain reload would hang while 2527/inet`), suite === "trixie", output);
+    const { errors } = await underLoad(lab, { recipient }, () => up(withService(null)));
+    assert.deepEqual(errors, []);
+    assert.equal((await masters(lab))[node], before[node]);
+  });
+
+  if (suite === "trixie")
+    await t.test("the check names the hang that follows the same removal by hand", async (t) => {
+      const node = await addressNode(lab);
+      await sh(lab, node, "postconf -M '2527/inet=2527 inet n - y - - smtpd'; postfix reload");
+      await eventually("the new port", () => sh(lab, node, "ss -Htln sport = :2527 | grep ."));
+      await openIdleSession(t, lab, 2527);
+      await sh(lab, node, "postconf -MX 2527/inet; postfix reload");
+      await addressLeaves(lab, node);
+      assert.match((await checkLog(lab, node)).join("\n"), /the master process is stuck in a loop/);
+      await restore(lab, "cold");
+    });
 
   await t.test("recovery from a crash waits for no session", async (t) => {
     const node = await addressNode(lab);

@@ -10,7 +10,8 @@ import { restartResource, resumeInterruptedRestart } from "../../operations/rest
 import { cannotStopError } from "../../operations/stop";
 import { missingPostfixInstanceError } from "../../remotePostfix/instance";
 import { PacemakerError, refusedChange } from "../../common/errors";
-import { ownWords } from "../../model/files";
+import { reloadCommand, restartCommand } from "../../postfix/reload";
+import { describeRemovedServices, listRemovedServicesCommand } from "../../postfix/removedServices";
 import { parseAddresses, sameAddress, showAddressesCommand } from "../../model/network";
 import { describeExpiry } from "../../postfix/certificates";
 import { normalizePem } from "../../postfix/declaredText";
@@ -191,8 +192,16 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
             warn: session.reporter.warnOnce,
             scale: session.connection,
           }),
-    reports: [startupParametersCommand(`{${folder}}`), showAddressesCommand, effectiveSettingsCommand(`{${folder}}`)],
-    accept: (node, reports) =>
+    reports: [
+      startupParametersCommand(`{${folder}}`),
+      showAddressesCommand,
+      effectiveSettingsCommand(`{${folder}}`),
+      listRemovedServicesCommand(folder, session.connection),
+    ],
+    accept(node, reports) {
+      const [, , , removed] = reports;
+      const hang = removed?.code === 0 && describeRemovedServices(node, removed.words);
+      if (hang) session.reporter.warnOnce(resourceId, hang);
       assertEffectiveSettings(
         {
           resource: resourceId,
@@ -201,7 +210,8 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
           hotAddresses: inputs.hotAddresses ?? [],
         },
         parseEffectiveSettings(reports),
-      ),
+      );
+    },
     activation: (node, reports) => ({
       ...planActivation(session, inputs, node, reports),
       // Without a service that it requires, a session can end an smtpd, and the master then throttles the port.
@@ -281,56 +291,6 @@ function lastValueLine(output: string): string {
   return lines.filter((line) => !/^\S*postconf: /.test(line)).at(-1) ?? "";
 }
 
-/** A script fragment that fails if Postfix is no longer running one second later. */
-const assertRunningScript = `sleep 1
-/usr/sbin/postfix -c "$1" status >/dev/null 2>&1 && exit
-echo '${ownWords}Postfix exited afterwards: run "journalctl -t postfix/master" on that node to see the cause, such as an unknown service in master.cf.'
-exit 1`;
-
-/**
- * Reloads Postfix if it is running; a stopped Postfix reads everything at its next start. The script first refreshes
- * Debian's chroot copies below the queue directory. Debian's script for that takes the instance as its argument, and
- * from 3.9.1-4 on, only "postfix check" may run it.
- */
-const reloadScript = `/usr/sbin/postfix -c "$1" status >/dev/null 2>&1 || exit 0
-fresh=/usr/lib/postfix/configure-instance.sh
-if [ -x "$fresh" ]; then
-  if grep -q "internal script" "$fresh"; then /usr/sbin/postfix -c "$1" check || exit; else "$fresh" "$2" || exit; fi
-fi
-# A drain may end at any moment.
-/usr/sbin/postfix -c "$1" reload || { [ "$3" != serves ] && ! /usr/sbin/postfix -c "$1" status >/dev/null 2>&1; } || exit
-[ "$3" = serves ] || exit 0
-${assertRunningScript}`;
-
-/** Restarts the unit, because Postfix binds its addresses only when it starts. */
-const restartScript = `systemctl reset-failed "$2" 2>/dev/null
-systemctl restart "$2" || exit
-${assertRunningScript}`;
-
-const restartCommand = (instance: string, unit: string): string[] => [
-  "/bin/sh",
-  "-c",
-  restartScript,
-  "the restart of Postfix",
-  postfixConfigFolder(instance),
-  unit,
-];
-
-/**
- * Returns the command that reloads an instance.
- * @param mustKeepRunning whether to verify that Postfix still runs afterwards. It exits if it cannot bind a service in
- *   master.cf, and reports that only in its log.
- */
-const reloadCommand = (instance: string, mustKeepRunning: boolean): string[] => [
-  "/bin/sh",
-  "-c",
-  reloadScript,
-  "postfix reload",
-  postfixConfigFolder(instance),
-  instance,
-  ...(mustKeepRunning ? ["serves"] : []),
-];
-
 /** Whether any Pacemaker resource runs this instance. If so, only Pacemaker may start it. */
 const isManagedByPacemaker = (instance: string, { resources }: FilesNode): boolean =>
   resources.some(({ agent }) => {
@@ -367,7 +327,7 @@ function planActivation(
   if (service !== undefined && serviceNodes.length === 0 && isUnfinished && isLastNode)
     return {
       // Postfix may have started in the meantime. The reload does nothing if it is not running.
-      argv: [reloadCommand(instance, false)],
+      argv: [reloadCommand(instance, false, session.connection)],
       byCluster: () => resumeInterruptedRestart(session, service),
     };
   // After an interrupted rollout, main.cf may already be new while Postfix still runs with the old values.
@@ -389,7 +349,7 @@ function planActivation(
     };
   if (service === undefined || !needsClusterRestart || !serviceRunsHere || status?.code !== 0)
     return {
-      argv: [reloadCommand(instance, service === undefined || serviceRunsHere)],
+      argv: [reloadCommand(instance, service === undefined || serviceRunsHere, session.connection)],
       ...(isOutsideCluster && runningUnit !== ""
         ? { onReturn: [ensurePostfixRunningCommand(instance, runningUnit)] }
         : {}),

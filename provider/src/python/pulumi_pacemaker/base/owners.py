@@ -51,6 +51,10 @@ def read_processes(pids: List[str]) -> List[Process]:
     return processes
 
 
+def all_processes() -> List[Process]:
+    return read_processes([name for name in os.listdir("/proc") if name.isdigit()])
+
+
 def owners_in(line: str) -> List[Process]:
     return read_processes(re.findall(r",pid=(\d+),", line))
 

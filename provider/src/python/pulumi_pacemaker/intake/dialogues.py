@@ -114,7 +114,7 @@ class Dialogues:
         fault = dialogue.faults[0]
         has_timed_out = isinstance(fault.error, socket.timeout)
         failed = self.inspection.refusing() or (self.inspection.blocking() if has_timed_out else [])
-        if has_timed_out and not failed and self.inspection.explains_delay():
+        if has_timed_out and not (failed or dialogue.causes) and self.inspection.explains_delay():
             return {"outcome": "answered", "defects": self.inspection.defects()}
         causes = dialogue.causes or blamed(failed, dialogue.complaints) or failed
         if not causes:

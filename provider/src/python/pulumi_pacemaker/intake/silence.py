@@ -2,11 +2,16 @@
 
 import contextlib
 import os
+import select
 import socket
+import time
 from typing import List, NamedTuple
 
 from pulumi_pacemaker.base.backlog import backlogs_on
-from pulumi_pacemaker.base.owners import Process, TcpSocket, listeners_at, read_processes, sockets_on, unit_of
+from pulumi_pacemaker.base.owners import Process, TcpSocket, all_processes, listeners_at, sockets_on, unit_of
+from pulumi_pacemaker.postfix.master import activity_of, has_spun
+
+POLL_SECONDS = 0.1
 
 
 class Waiting(NamedTuple):
@@ -57,10 +62,6 @@ def explain_silence(waiting: Waiting, seconds: float) -> str:
     return "busy" if 0 < waiting.limit <= sum(one.is_accepted for one in sockets) else "silent"
 
 
-def all_processes() -> List[Process]:
-    return read_processes([name for name in os.listdir("/proc") if name.isdigit()])
-
-
 def masters_of(units: List[str]) -> List[Process]:
     return [one for one in all_processes() if one.name == "master" and unit_of(one) in units]
 
@@ -77,7 +78,10 @@ def starts_services(master: Process, seconds: float) -> bool:
         try:
             # The master's working directory is the queue directory.
             showq.connect(os.path.join("/proc", str(master.pid), "cwd/public/showq"))
-            showq.recv(1)
+            deadline, activity = time.monotonic() + seconds, activity_of(master)
+            while not select.select([showq], [], [], POLL_SECONDS)[0]:
+                if time.monotonic() >= deadline or has_spun(activity, activity_of(master)):
+                    return False
         except socket.timeout:
             return False
         except OSError:

@@ -20,6 +20,7 @@ from pulumi_pacemaker.intake.parts import Defect, Inspection
 from pulumi_pacemaker.intake.recipients import recipients, unreached_tables
 from pulumi_pacemaker.intake.replies import blamed, failed_resolver, is_server_fault, needs_dns
 from pulumi_pacemaker.postfix.configuration import Service, has_ipv4, is_chrooted, items
+from pulumi_pacemaker.postfix.master import activity_of, has_spun, master_of
 from pulumi_pacemaker.postfix.servers import restrictions
 from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Fault, Session
 
@@ -55,6 +56,8 @@ OVERRIDES = {
 
 # The restrictions by which a site refuses particular clients, names and addresses.
 SITE_POLICY = re.compile(r"(?<![^\s,])(?=check_\w+_access\b|reject_(rbl|rhsbl|non_fqdn|unverified)_)")
+
+SPINNING_MASTER = Defect("Postfix", "master", "dialogue", True, "the master process is stuck in a loop")
 
 Value = TypeVar("Value")
 
@@ -239,10 +242,15 @@ class StandAloneDialogue(Session):
             self.reply_seconds = PROMPT_SECONDS
             return wait()
         inspection.start()
+        master = master_of(self.service.settings["queue_directory"])
+        activity = activity_of(master)
         try:
             self.reply_seconds = max(inspection.deadline - time.monotonic(), inspection.seconds / 2)
             return wait()
         except socket.timeout:
+            if has_spun(activity, activity_of(master)):
+                self.causes = [SPINNING_MASTER]
+                raise
             if inspection.refusing():
                 raise
         self.reply_seconds = max(began + max(REPLY_SECONDS, inspection.seconds) - time.monotonic(), PROMPT_SECONDS)
