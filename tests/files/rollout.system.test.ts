@@ -60,6 +60,9 @@ function edited(
   return {
     session: cluster,
     resource,
+    fileSet: { key: `synchronizedFiles-${resource}`, readers: [] },
+    // A revision would be written to this machine's /var/lib.
+    isFromUser: false,
     active: undefined,
     checks: [],
     look: { paths: [path], texts: [path], owners: [], reports: [] },

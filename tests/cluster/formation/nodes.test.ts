@@ -116,7 +116,7 @@ test(`the nodes of a Cluster change (${suite})`, async (t) => {
     await shell(lab, "node-01", "crm_resource --wait");
     await stopNode(lab, "node-03");
     await waitUntilOffline(lab, "node-01", "node-03");
-    project.writeProgram(programOf([1, 2, 3]).replace("$myhostname declared", "$myhostname missed"));
+    project.writeProgram(programOf([1, 2, 3]).replace("main: {", "main: { smtpd_recipient_limit: 500,"));
     succeeded(await project.up([], long));
     assert.match(await cibText(lab), /pulumi-current-smtp_ip/);
     project.writeProgram(programOf([1, 3]));

@@ -26,7 +26,7 @@ const schema = inputsOf<SynchronizedFilesArgs>()({
 
 type Inputs = z.output<typeof schema>;
 
-const lifecycle = filesLifecycle(declareFiles, (status, { activate, service }) =>
+const { delete: removeRecords, ...lifecycle } = filesLifecycle(declareFiles, (status, { activate, service }) =>
   isServiceStopped(status, service) || activate === undefined || reprobedIds(activate).length > 0 ? "none" : "reload",
 );
 
@@ -51,7 +51,7 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
   },
   async delete(request) {
     const { session, state } = request;
-    await lifecycle.delete(request);
+    await removeRecords(request);
     if (!state.removeOnDelete) return;
     const inherited = await findInheritedLaunchers(session, state.resourceId, state.files);
     // In an upgrade from 0.3.0 or earlier, the new resource has already replaced or removed all of these files.
