@@ -3,6 +3,7 @@ import { newCluster } from "../resources/fakeSsh";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { postfixConfiguration } from "../support/provider";
+import { endRemovedServicesCommand } from "../../provider/src/postfix/removedServices";
 
 interface Request {
   readonly do: string;
@@ -80,7 +81,7 @@ test("advises installing Postfix, not creating its folder, if it is not installe
   await assert.rejects(runOnReturn(), /Install Postfix there/);
 });
 
-const reload = ["postfix reload", "/etc/postfix", "-", "serves"];
+const reload = ["postfix reload", "/etc/postfix", "-", "serves", ...endRemovedServicesCommand("/etc/postfix", {})];
 
 test("starts Postfix again with the unit that ran it", async () => {
   assert.deepEqual(await runOnReturn(), [reload, ["the start of Postfix", "/etc/postfix", "postfix@-.service"]]);

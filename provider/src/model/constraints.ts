@@ -15,7 +15,10 @@ export interface Constraint {
   readonly isLowered?: true;
 }
 
-/** Stands in for INFINITY while the preferred node lacks files (files/placement.ts). Its spelling is the mark. */
+/**
+ * Stands in for INFINITY while the preferred node lacks files (files/placement.ts). The leading "+0" tells it from a
+ * score of 100000 that a user has set.
+ */
 export const loweredScore = "+0100000";
 
 const kindsByElementName: Readonly<Record<string, Constraint["kind"]>> = {

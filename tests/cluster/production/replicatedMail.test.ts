@@ -25,7 +25,7 @@ const changes: Record<string, Change> = {
   disk: [set("disk", "/dev/ubdc"), /ubdc is not a block device/],
   "another host": [set(host(2), newMachine), changesNodes],
   "a replaced host": [set(host(1), newMachine), changesNodes],
-  "a removed host": [["rm", "--path", host(1)], /node/],
+  "a removed host": [["rm", "--path", host(1)], /quorumDevice needs at least two nodes/],
 };
 
 for (const suite of onlyOn("bookworm"))
