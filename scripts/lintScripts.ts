@@ -32,7 +32,7 @@ const pythonRoot = "provider/src/python";
 const layers = [
   ["base"],
   ["postfix", "pacemaker", "network"],
-  ["trial", "intake", "delivery"],
+  ["trial", "intake", "delivery", "decision"],
   ["check", "tasks"],
   ["agent"],
 ];

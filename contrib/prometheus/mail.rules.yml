@@ -23,6 +23,17 @@ groups:
         annotations:
           summary: "The next failure in the cluster {{ $labels.cluster }} would be an outage."
 
+      - alert: MailNodeUnsound
+        # The value is the health check's reason. The delay outlasts the first ban of a cold standby.
+        expr: |
+          count by (cluster, node, value) (
+            ha_cluster_pacemaker_node_attributes{name=~".+_reason", value=~"(fails|doubted): .+"}
+          )
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.node }} is not sound ({{ $labels.value }})."
+
       - alert: MailNodeOutdated
         # A rollout sets this attribute on each node that it has not reached. It needs no health check.
         expr: count by (cluster, node) (ha_cluster_pacemaker_node_attributes{name=~"pulumi-outdated-.+"})

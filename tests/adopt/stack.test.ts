@@ -96,7 +96,7 @@ function byPcs([interval, timeout]: readonly [string, string], meta = "") {
 }
 
 /** The objects of `healthCheck`. @param monitor its interval and its timeout */
-function check({ id = "smtp_check", options = {}, monitor = ["5s", "143s"] } = {}) {
+function check({ id = "smtp_check", options = {}, meta = {}, monitor = ["5s", "143s"] } = {}) {
   const operations = `<operations>
     <op id="${id}-m" name="monitor" interval="${monitor[0]}" timeout="${monitor[1]}" on-fail="ignore"/>
     <op id="${id}-p" name="monitor" interval="0s" on-fail="restart"/>
@@ -112,6 +112,7 @@ function check({ id = "smtp_check", options = {}, monitor = ["5s", "143s"] } = {
       failures: "3",
       ...options,
     },
+    meta,
   }).replace("</primitive>", `${operations}</primitive>`);
   return {
     resources: `<clone id="${id}-clone">${own}</clone>`,
@@ -299,6 +300,10 @@ const cases: Record<
   },
   "with the health check of an earlier release": { ...joined(check(), cold), args: { healthCheck: {} } },
   "with a health check": { ...joined(check(), cold, preference("smtp_service")), args: { healthCheck: {} } },
+  "with a health check that knows the ports": {
+    ...joined(check({ meta: { "listening-ports": "25,587" } }), cold, preference("smtp_service")),
+    args: { listeningPorts: [25, 587], healthCheck: {} },
+  },
   "a hot standby with a health check": {
     ...joined(check(), hot, preference("smtp_ip")),
     args: { standby: "hot", healthCheck: {} },

@@ -5,11 +5,21 @@ import { judge } from "../../provider/src/commands/explain/check";
 import { diagnoseNetwork } from "../../provider/src/diagnosis/network";
 import type { NetworkFault, Survey } from "../../provider/src/postfix/network";
 import { nightOn } from "./situations";
+import { isUnannounced } from "../../provider/src/model/addresses";
 
 const ip = "192.0.2.25";
 
-const site = (isHolding: boolean, fault?: NetworkFault): Survey => ({
-  report: { [ip]: { interface: "eth1", gateways: ["192.0.2.1"], ...(fault && { fault }) } },
+const site = (isHolding: boolean, fault?: NetworkFault, fields: object = {}): Survey => ({
+  report: {
+    [ip]: {
+      interface: "eth1",
+      gateways: ["192.0.2.1"],
+      routes: ["0.0.0.0/0"],
+      mute: fault === "no-gateway" ? ["192.0.2.1"] : [],
+      ...(fault && { fault }),
+      ...fields,
+    },
+  },
   held: isHolding ? [ip] : [],
 });
 
@@ -40,6 +50,23 @@ test("a silent gateway is critical only if another node hears it", async () => {
   const active = { "node-02": site(true, "no-gateway") };
   assert.match(await check(active), /^failed CRITICAL on node-02, the gateway 192.0.2.1 does not answer on eth1/);
   assert.match(await check({ ...active, "node-01": site(false, "no-gateway") }), /^runs WARNING .* may not reach/);
+});
+
+test("a silent gateway of another route than the default is a warning", async () => {
+  const vias = { "0.0.0.0/0": ["192.0.2.1"], "10.0.0.0/8": ["192.0.2.2"] };
+  assert.match(
+    await check({ "node-02": site(true, "no-gateway", { vias, mute: ["192.0.2.2"] }) }),
+    /^runs WARNING on node-02, the gateway 192.0.2.2 does not answer/,
+  );
+});
+
+test("an interface is no loopback because its name begins like one", () => {
+  assert.deepEqual(["lom1", "local0", "lo", "lo:1", "lo0", "dummy0"].filter(isUnannounced), [
+    "lo",
+    "lo:1",
+    "lo0",
+    "dummy0",
+  ]);
 });
 
 test("a flushed address is critical", async () => {

@@ -92,6 +92,24 @@ test("explain suggests lifting a health check ban by deleting the node attribute
   assert.doesNotMatch(JSON.stringify(found), /location-check-banned/);
 });
 
+test("explain shows the reason that the health check has published", () => {
+  const withReason = (verdict: string, reason: string) =>
+    `${verdict}"/><nvpair id="${verdict}" name="check_reason" value="${reason}`;
+  const inspection = withVerdicts(
+    withReason("banned", "fails: eth1 has no carrier"),
+    withReason("passed", "doubted: eth1 lacks the route to 10.0.0.0/8"),
+  );
+  assert.deepEqual(
+    explainAsJson(inspection, ["mail"])
+      .remarks.slice(0, 2)
+      .map(({ why }) => why),
+    [
+      "the health check check has banned mail_ip from node-01 (fails: eth1 has no carrier)",
+      "the health check check does not count node-02 as sound (doubted: eth1 lacks the route to 10.0.0.0/8)",
+    ],
+  );
+});
+
 const refusing = (defect: Pick<IntakeDefect, "part" | "name" | "problem" | "text" | "unit">): Intake => ({
   outcome: "refusing",
   port: 25,

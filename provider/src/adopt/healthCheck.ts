@@ -1,7 +1,10 @@
 /** Recognizes the CIB objects of a health check, and converts them to the `healthCheck` input of an SmtpStack. */
 import { validateHealthCheck } from "../sdk/components/healthCheck";
 import {
+  defaultCheckPort,
   healthCheckBanConstraint,
+  healthCheckMeta,
+  listeningPortsIn,
   packageAgent,
   healthCheckDefaults,
   healthCheckPreference,
@@ -17,6 +20,8 @@ export interface AdoptedHealthCheck {
   readonly id: string;
   /** The value of the `healthCheck` input. Fields that have their default value are omitted. */
   readonly inputs: Inputs;
+  /** The `listeningPorts` that the check has been declared with, unless these are the default. */
+  readonly ports: readonly number[] | undefined;
   /** The declarations that the input replaces: the check's primitive, its clone and its constraints. */
   readonly parts: readonly Declaration[];
 }
@@ -25,8 +30,6 @@ interface Monitor {
   readonly interval?: string;
   readonly OCF_CHECK_LEVEL?: number;
 }
-
-const defaults: Inputs = { ...healthCheckDefaults, port: 25 };
 
 /** Whether the declaration is a primitive that runs one of our agents. */
 function isAgentDeclaration({ kind, id, inputs }: Declaration): boolean {
@@ -66,6 +69,7 @@ export function asHealthCheck(
   const { id: banId, rule, score } = healthCheckBanConstraint(check.id);
   const preference = healthCheckPreference(check.id);
   const withResource = isHot ? address.id : checkedServiceId(check);
+  const ports = listeningPortsIn(check.inputs.meta);
   const expected: Record<string, Inputs> = {
     [check.id]: {
       agent: packageAgent(check.id),
@@ -78,6 +82,7 @@ export function asHealthCheck(
         failures,
       },
       operations: healthCheckOperations({ interval, timeout, failures, ...tests }),
+      ...(ports && { meta: healthCheckMeta(ports) }),
     },
     [hotStandbyCloneId(check.id)]: { resource: check.id },
     [banId]: { resource: address.id, rule, score },
@@ -87,8 +92,9 @@ export function asHealthCheck(
   };
   const parts = findAgentObjects(expected, lookUpById);
   if (!parts) return undefined;
+  const defaults: Inputs = { ...healthCheckDefaults, port: defaultCheckPort(ports ?? []) };
   const inputs = Object.entries(settings).filter(([name, value]) => value !== defaults[name]);
-  return { id: check.id, inputs: Object.fromEntries(inputs), parts };
+  return { id: check.id, inputs: Object.fromEntries(inputs), ports, parts };
 }
 
 function areValidSettings(settings: Inputs): boolean {

@@ -17,6 +17,7 @@ import { describeOperatorSettings } from "./parts";
 import { toTypedValue, toTypedValues } from "../model/typedValues";
 import { omit } from "./spelling";
 import { isOutdatedAttribute } from "../marks/outdated";
+import { isHealthCheck } from "../model/healthCheck";
 
 const isValidId = (name: string): boolean => idSchema.safeParse(name).success;
 
@@ -111,11 +112,13 @@ export function defaultsDeclarations(cib: Cib): ConvertedObject[] {
 /** Declares the attributes and utilization of each node that has any. Remote nodes are reported as undeclared. */
 export function nodeDeclarations(cib: Cib): ConvertedObject[] {
   const resourceNames = chooseNodeResourceNames(cib.nodes);
+  // A ban that outlasts a reboot is a permanent attribute.
+  const checks = [...cib.primitives.values()].filter(isHealthCheck).map(({ id }) => id);
   return children(child(configurationOf(cib), "nodes"), "node").flatMap(
     ({ attributes: { id = "", uname: node = id, type = "member" } }) => {
       const { attributes, utilization } = nodeSettings(cib, node)!;
       const configured = unconditionalValues(attributes);
-      const marks = Object.keys(configured).filter(isOutdatedAttribute);
+      const marks = Object.keys(configured).filter((name) => isOutdatedAttribute(name) || checks.includes(name));
       const agentFiltered = withoutAgentValues(omit(configured, ...nodeModes, ...marks));
       const ruleFiltered = withoutRuleBasedValues(attributes, agentFiltered.declarable);
       const capacity = withoutMeasuredNodeUtilization(cib, unconditionalValues(utilization));

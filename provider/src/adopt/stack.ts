@@ -46,7 +46,7 @@ export function createSmtpStackAdjuster(
       const usesDefaultUnit = hasSinglePostfix && ["postfix", "postfix@-"].includes(String(service.inputs.unit));
       const parts = [
         withInputs(service, usesDefaultUnit ? defaultServiceInputs : { followWrapper: false }),
-        withInputs(group, { listeningPorts: agents.ports ?? defaultPorts, ...requiresInput(required) }),
+        withInputs(group, { listeningPorts: agents.ports ?? check?.ports ?? defaultPorts, ...requiresInput(required) }),
       ] as const;
       if (!toSmtpStackInputs(address, ...parts, required, check, network)) return [];
       const services = required.map((part) => withInputs(part, { requiredBy: service.id }));
@@ -121,7 +121,9 @@ export function findSmtpStacks(declarations: readonly Declaration[]): AdoptedSmt
   return findStackCandidates(declarations).flatMap(({ address, service, group, required, check, agents, network }) => {
     const inputs = toSmtpStackInputs(address, service, group, required, check, network);
     // An SmtpStack gives its `listeningPorts` to the agents too.
-    if (!inputs || (agents.ports && !isDeepStrictEqual(agents.ports, group.inputs.listeningPorts))) return [];
+    const differs = (ports?: readonly number[]): boolean =>
+      !!ports && !isDeepStrictEqual(ports, group.inputs.listeningPorts);
+    if (!inputs || differs(agents.ports) || differs(check?.ports)) return [];
     const baseName = group.id.replace(/(?<=.)-stack$/, "");
     const name = groupIds.has(baseName) ? group.id : baseName;
     const ids = {

@@ -68,6 +68,7 @@ export type DiagnosticCode =
   // Postfix and its health check.
   | "health-check-ban"
   | "health-check-result"
+  | "health-check-standing"
   | "unguarded-node"
   | "smtp-fault"
   | "smtp-remark"

@@ -1,5 +1,6 @@
 /** Diagnoses what keeps clients from a floating address although Pacemaker reports it as started. */
 import { quoteArgv } from "../common/quote";
+import { isHealthCheck, standingOf } from "../model/healthCheck";
 import type { Attachment, NetworkFault } from "../postfix/network";
 import { stableNodesOf } from "../remotePostfix/intake";
 import type { FailedConnection, NetworkView, SurveyedAddress } from "../remotePostfix/network";
@@ -15,15 +16,32 @@ type Site = Attachment & { readonly node: string; readonly isHolding: boolean };
 const exclusions: readonly DiagnosticCode[] = ["location-ban", "opt-in-cluster", "exclusive-discovery", "node-standby"];
 
 const hasNoLink = ({ fault }: Site): boolean => fault === "down" || fault === "no-carrier";
-const isUnanswered = ({ fault }: Site): boolean => fault === "silent" || fault === "no-gateway";
+const hears = (site: Site): boolean => !hasNoLink(site) && site.fault !== "silent" && !site.is_untested;
+
+/** Whether a gateway of the default route answers. Returns undefined if the interface has no default route. */
+function reachesDefaultGateway({ routes = [], vias = {}, gateways = [], mute = [] }: Site): boolean | undefined {
+  const route = routes.find((destination) => destination.endsWith("/0"));
+  return route === undefined ? undefined : (vias[route] ?? gateways).some((gateway) => !mute.includes(gateway));
+}
+
+/** If no node gets an answer, the clients of the same network may still be served. */
+function isCutOffAt({ cib, evidence }: ClusterInspection, site: Site, sites: readonly Site[]): boolean {
+  if (site.fault === "silent") return sites.some(hears);
+  if (site.fault === "no-gateway")
+    return reachesDefaultGateway(site) === false && sites.filter(hears).some(reachesDefaultGateway);
+  if (site.fault !== "no-default-route") return hasNoLink(site);
+  // Only a health check knows whether the node has lost the route, or another one has just got it.
+  const checks = [...cib.primitives.values()].filter(isHealthCheck);
+  return !checks.some(({ id }) => standingOf(evidence.placement, id, site.node).isDoubted);
+}
 
 /** Returns the text of a fault, and the subcommand of `ip` that shows it. */
-function describeFault(fault: NetworkFault, { interface: nic, gateways = [], lost = [] }: Site): [string, string] {
+function describeFault(fault: NetworkFault, { interface: nic, mute = [], lost = [] }: Site): [string, string] {
   const texts: Record<NetworkFault, [string, string]> = {
     down: [`the interface ${nic} is down or missing`, "link"],
     "no-carrier": [`${nic} has no carrier`, "link"],
     silent: [`no gateway or neighbour answers on ${nic}`, "neighbour"],
-    "no-gateway": [`the gateway ${gateways.join(" or ")} does not answer on ${nic}`, "neighbour"],
+    "no-gateway": [`the gateway ${mute.join(" or ")} does not answer on ${nic}`, "neighbour"],
     "no-default-route": [`${nic} lacks the default route that other nodes have`, "route"],
     "no-route": [`the route to ${joinWithAnd(lost)} is missing`, "route"],
     "no-address": [`${nic} has no address of its own`, "address"],
@@ -67,19 +85,18 @@ export function diagnoseNetwork(inspection: ClusterInspection, view: NetworkView
 }
 
 function diagnoseSite(
-  { status, evidence }: ClusterInspection,
+  inspection: ClusterInspection,
   { id, ip }: SurveyedAddress,
   site: Site,
   sites: readonly Site[],
 ): Diagnostic[] {
+  const { status, evidence } = inspection;
   const { node, fault } = site;
   if (fault === undefined) return [];
   const isActive = stableNodesOf(status, id).includes(node);
   const causes = isActive ? [] : diagnoseOtherNodes(evidence, id).find((one) => one.node === node)?.why;
   if (causes?.some(({ code }) => exclusions.includes(code))) return [];
-  // If no node gets an answer, the clients of the same network may still be served.
-  const isAlone = isUnanswered(site) && sites.some((one) => !one.fault && (fault === "silent" || one.gateways));
-  const isCutOff = hasNoLink(site) || fault === "no-default-route" || isAlone;
+  const isCutOff = isCutOffAt(inspection, site, sites);
   const [text, object] = describeFault(fault, site);
   const verb = !isCutOff ? "may not" : isActive ? "cannot" : "could not";
   return [

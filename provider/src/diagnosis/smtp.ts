@@ -4,7 +4,7 @@ import type { UnmanagedService } from "../remotePostfix/unmanaged";
 import { joinWithAnd } from "./causes/evidence";
 import { healthBanDiagnostic } from "./causes/location";
 import type { ClusterInspection } from "./inspectCluster";
-import { healthCheckOf, isHealthCheck } from "../model/healthCheck";
+import { healthCheckOf, isHealthCheck, standingOf } from "../model/healthCheck";
 import type { Cib } from "../model/cib";
 import { fullUnitName } from "../model/unit";
 import { checksIntake } from "../plan/healthCheck";
@@ -22,6 +22,8 @@ export interface HealthVerdict {
   readonly node: string;
   /** "passed", "suspected", "failing", "failed" or "banned", unless something else has set the node attribute. */
   readonly result: string;
+  /** Why the node fails or is doubted, in the words of the check. */
+  readonly reason?: string;
 }
 
 /** Returns the latest result of each health check on each online node. */
@@ -30,7 +32,10 @@ export function readHealthVerdicts({ cib, evidence }: ClusterInspection): Health
   return [...cib.primitives.values()].filter(isHealthCheck).flatMap(({ id: check, options: { service = "" } }) =>
     evidence.placement.nodes.flatMap(({ name: node, attributes }) => {
       const result = attributes.get(check)?.value;
-      return result !== undefined && online.has(node) ? [{ check, service, node, result }] : [];
+      const { reason } = standingOf(evidence.placement, check, node);
+      return result !== undefined && online.has(node)
+        ? [{ check, service, node, result, ...(reason && { reason }) }]
+        : [];
     }),
   );
 }
@@ -43,7 +48,7 @@ export function diagnoseHealthChecks(inspection: ClusterInspection, verdicts: re
   return verdicts.flatMap(({ check, service, node, result }): Diagnostic[] => {
     if (result === "banned") {
       const { address = service } = inspection.cib.primitives.get(check)!.options;
-      return [healthBanDiagnostic(address, check, node)];
+      return [healthBanDiagnostic(inspection.evidence, address, check, node)];
     }
     const nodes = verdicts
       .filter((verdict) => verdict.check === check && verdict.result === result)
@@ -59,6 +64,18 @@ export function diagnoseHealthChecks(inspection: ClusterInspection, verdicts: re
       ? []
       : [{ code: "health-check-result", subject: check, nodes, text: `the health check ${check} ${consequence}` }];
   });
+}
+
+/** Returns the reason of each node that is neither sound nor banned. The remark about a ban has its reason already. */
+export function diagnoseStandings(verdicts: readonly HealthVerdict[]): Diagnostic[] {
+  return verdicts
+    .filter(({ result, reason }) => reason !== undefined && result !== "banned")
+    .map(({ check, node, reason }) => ({
+      code: "health-check-standing",
+      subject: check,
+      nodes: [node],
+      text: `the health check ${check} does not count ${node} as sound (${reason})`,
+    }));
 }
 
 const refusingDefects = ({ defects = [] }: SmtpProbe): IntakeDefect[] => defects.filter(({ refuses }) => refuses);
@@ -96,6 +113,8 @@ function adviseOn(cib: Cib, probe: SmtpProbe): { advice: string; command: string
   const { service, node } = probe;
   const [defect] = refusingDefects(probe);
   const readLog = "journalctl -e SYSLOG_FACILITY=2";
+  if (defect?.part === "port")
+    return { advice: `Compare master.cf on ${node} with listeningPorts`, command: "postconf -M" };
   if (defect?.problem === "configuration" || defect?.problem === "clients")
     return { advice: `Postfix's log on ${node} has the details`, command: readLog };
   if (!defect || defect.part === "Postfix")

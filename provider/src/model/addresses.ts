@@ -42,7 +42,7 @@ export function floatingAddressesOf({ primitives }: Pick<Cib, "primitives">): Fl
 }
 
 /** Servers behind a load balancer also hold the balancer's address, on a loopback or dummy interface. */
-export const isUnannounced = (nic: string | undefined): boolean => /^(lo|dummy)/.test(nic ?? "");
+export const isUnannounced = (nic: string | undefined): boolean => /^(lo(?![a-zA-Z])|loop|dummy)/.test(nic ?? "");
 
 /** Returns a key that changes if a resource takes another address, or announces it to a network that did not have it. */
 export function placeKey({ ip, nic }: FloatingAddress): string {

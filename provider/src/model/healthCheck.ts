@@ -1,5 +1,7 @@
 /** The objects in the CIB that make up the `healthCheck` of an SmtpStack. */
+import type { Values } from "./agentOperations";
 import type { Cib, Primitive } from "./cib";
+import type { Placement } from "./placement";
 
 /**
  * The OCF provider name of the agents that this package installs. Each resource has its own agent, named after its id.
@@ -23,6 +25,42 @@ export const agentFaults: ReadonlyMap<string, string> = new Map([
   ["timeout", "it was killed before it had finished"],
   ["error", "it ends with an error"],
 ]);
+
+/** What a health check has published about a node beside its verdict. */
+export interface Standing {
+  /** Whether the node is only doubted. python/pulumi_pacemaker/decision/grades.py has the grades. */
+  readonly isDoubted: boolean;
+  /** A text that begins with "fails: " or "doubted: ". A sound node, and an agent of release 0.4.0, have none. */
+  readonly reason: string | undefined;
+}
+
+const firstFailingGrade = 4;
+
+export function standingOf({ nodes }: Placement, check: string, node: string): Standing {
+  const { attributes } = nodes.find(({ name }) => name === node) ?? {};
+  return {
+    isDoubted: Number(attributes?.get(`${check}_grade`)?.value) < firstFailingGrade,
+    reason: attributes?.get(`${check}_reason`)?.value || undefined,
+  };
+}
+
+const portsAttribute = "listening-ports";
+
+/** Tells the check the stack's `listeningPorts`. Unlike a parameter, a meta attribute changes without a restart. */
+export function healthCheckMeta(ports: readonly number[]): Values | undefined {
+  // A single port is a number, as `adopt` reads it.
+  return ports.every((port) => port === 25)
+    ? undefined
+    : { [portsAttribute]: ports.length > 1 ? ports.join() : ports[0]! };
+}
+
+/** The reverse of `healthCheckMeta`, for the meta attributes in a CIB or in a program. */
+export function listeningPortsIn(meta: unknown): number[] | undefined {
+  return (meta as Values | undefined)?.[portsAttribute]?.toString().match(/\d+/g)?.map(Number);
+}
+
+/** Returns the default of `healthCheck.port`. */
+export const defaultCheckPort = (ports: readonly number[]): number => (ports.includes(25) ? 25 : (ports[0] ?? 25));
 
 /** Returns the agent that this package installs for the resource with this id, such as a health check. */
 export function packageAgent(id: string): string {

@@ -8,6 +8,8 @@ export interface IntakeRequest {
   readonly instance: string;
   /** The port of the dialogue if Postfix has an SMTP service there. Otherwise another of its SMTP ports is tried. */
   readonly port: number;
+  /** The ports that must be open at the address. */
+  readonly ports?: readonly number[];
   /**
    * - `running`: the node runs Postfix, and tests itself.
    * - `stopped`: the node is a cold standby, and tests what it can without Postfix.
@@ -30,6 +32,7 @@ export interface IntakeDefect {
     | "certificate"
     | "resolver"
     | "reverse lookup"
+    | "port"
     | "Postfix";
   /** The directory, endpoint, table, file or parameter as the configuration names it, or the step of the dialogue. */
   readonly name: string;
@@ -49,6 +52,7 @@ export interface IntakeDefect {
     | "dialogue"
     | "clients"
     | "configuration"
+    | "unloaded"
     | "untested";
   /** False if Postfix has not refused mail for it, or if the part could not be tested. */
   readonly refuses: boolean;

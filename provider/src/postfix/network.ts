@@ -11,6 +11,10 @@ export interface Attachment {
   readonly interface?: string;
   readonly gateways?: readonly string[];
   readonly lost?: readonly string[];
+  readonly routes?: readonly string[];
+  readonly vias?: Readonly<Record<string, readonly string[]>>;
+  readonly mute?: readonly string[];
+  readonly is_untested?: boolean;
 }
 
 /** A node's attachments, by floating address. */

@@ -5,7 +5,7 @@ import { withTimeoutFallback } from "../common/deferred";
 import { scaleLimit } from "../common/timeoutFactor";
 import { managedIpAddress, isInNetworkNamespace } from "../model/addresses";
 import type { Cib, Primitive } from "../model/cib";
-import { healthCheckOf } from "../model/healthCheck";
+import { healthCheckOf, listeningPortsIn } from "../model/healthCheck";
 import { isLinkLocal } from "../model/network";
 import { hasOperationInProgress, type ClusterStatus } from "../model/status";
 import { intakeProgram, intakeTimeoutSeconds, type Intake, type IntakeRequest } from "../postfix/intake";
@@ -14,7 +14,7 @@ import { findPostfixStacks } from "../postfix/stacks";
 import { runNodeProgram } from "./python";
 
 /** An address of a Postfix stack, and a node to test for it. */
-export interface SmtpTarget extends Pick<IntakeRequest, "address" | "instance" | "port"> {
+export interface SmtpTarget extends Pick<IntakeRequest, "address" | "instance" | "port" | "ports"> {
   /** The id of the Postfix resource. */
   readonly service: string;
   /** The id of the IP address resource. */
@@ -22,7 +22,7 @@ export interface SmtpTarget extends Pick<IntakeRequest, "address" | "instance" |
   readonly node: string;
 }
 
-export type SmtpProbe = Omit<SmtpTarget, "port" | "instance"> & {
+export type SmtpProbe = Omit<SmtpTarget, "port" | "ports" | "instance"> & {
   /** The node on which the test ran. */
   readonly from: string;
 } & Intake;
@@ -61,6 +61,14 @@ export function findSmtpTargets({ cib, status }: ClusterView): SmtpTarget[] {
   );
 }
 
+/** Adds the `listeningPorts` that a health check knows. During an update, Postfix may not have these yet. */
+export function findSmtpTargetsWithPorts(view: ClusterView): SmtpTarget[] {
+  return findSmtpTargets(view).map((target) => {
+    const check = healthCheckOf(view.cib, target.service);
+    return check ? { ...target, ports: listeningPortsIn(check.meta) ?? [target.port] } : target;
+  });
+}
+
 /**
  * Returns the resource's IP address. A link-local IPv6 address gets its interface as a zone, because it is unreachable
  * without one.
@@ -88,7 +96,7 @@ export function probeSmtp(
     return withTimeoutFallback(limitMs, findNodeByName(session, node), () => undefined);
   };
   return Promise.all(
-    targets.map(async ({ port, instance, ...target }): Promise<SmtpProbe> => {
+    targets.map(async ({ port, ports = [], instance, ...target }): Promise<SmtpProbe> => {
       const { address, node, service } = target;
       const clusterNode = (await connectTo(node)) ?? (await connectTo(view.from));
       const from = clusterNode?.node ?? view.from ?? node;
@@ -99,6 +107,7 @@ export function probeSmtp(
             address,
             instance,
             port,
+            ports,
             role,
             mounts: mountsOf(view.cib, service),
           })

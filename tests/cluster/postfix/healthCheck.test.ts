@@ -27,6 +27,7 @@ import {
   addressNode,
   blockCheck,
   checkGivesUp,
+  checkLog,
   everywhere,
   fastestCheck,
   freshLabForChecks,
@@ -196,11 +197,9 @@ test(`the health check of a cold standby (${suite})`, async (t) => {
     await sh(lab, node, readOnlyQueue.apply);
     try {
       await served(await addressLeaves(lab, node));
-      await eventually(
-        "the test of the standby",
-        () => sh(lab, node, "grep unfit /run/resource-agents/smtp_check.memory"),
-        60,
-      );
+      const failures = async () => (await checkLog(lab, node)).filter((line) => line.startsWith("the check")).length;
+      const goal = (await failures()) + 2;
+      await eventually("the test of the standby", async () => (await failures()) >= goal || undefined, 60);
       assert.equal((await results(lab))[node], "banned");
     } finally {
       await sh(lab, node, readOnlyQueue.undo);

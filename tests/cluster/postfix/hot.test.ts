@@ -6,7 +6,7 @@ import { judge } from "../../../harness/mail/ledger";
 import { startSender } from "../../../harness/mail/sender";
 import {
   banner,
-  epoch,
+  configuration,
   eventually,
   failedWith,
   makeProject,
@@ -102,7 +102,7 @@ test(`a hot standby with a Postfix configuration and a health check (${suite})`,
 
   await t.test("a change reloads Postfix on every node, without a failover or a refused client", async (t) => {
     const reloadsBefore = await reloadCounts(lab);
-    const version = await epoch(lab);
+    const configured = await configuration(lab);
     const prober = Prober.every(lab, 50, 10_000);
     t.after(() => prober.stop());
     await prober.answered();
@@ -114,7 +114,7 @@ test(`a hot standby with a Postfix configuration and a health check (${suite})`,
       prober.answers.filter(({ ok }) => !ok),
       [],
     );
-    assert.equal(await epoch(lab), version);
+    assert.equal(await configuration(lab), configured);
     assert.equal(await servesHot(lab), first);
     assert.deepEqual(await masters(lab), firstMasters);
     assert.deepEqual(

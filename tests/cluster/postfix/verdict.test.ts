@@ -53,7 +53,7 @@ describe(`the intake test and real clients (${suite})`, () => {
   after(() => labDown(lab.name));
 
   beforeEach(async () => {
-    await shell(`cp -p /run/base/*.cf /etc/postfix; cat /run/base/hosts >/etc/hosts; rm -f ${table}*
+    await shell(`cp -p /run/base/*.cf /etc/postfix; cat /run/base/hosts >/etc/hosts; rm -f ${table}* /run/master
       nft flush ruleset; ${useNameServer()}`);
   });
 
@@ -87,15 +87,17 @@ describe(`the intake test and real clients (${suite})`, () => {
   }
 
   /** What the health check finds: nothing, or a problem, and whether a node with the given findings shares it. */
-  async function check(others = ""): Promise<{ problem: string | null; isShared: boolean; findings: string }> {
+  async function check(
+    others = "",
+  ): Promise<{ problem: string | null; isShared: boolean; findings: string; doubts: string[] }> {
     const stdin = `import json, sys
 exec(open("/run/agents.py").read(), {"__name__": "loader"})
 from pulumi_pacemaker.check import comparison
 from pulumi_pacemaker.check import probe
-asked = probe.Request("${lab.nodes[0]!.address}", 25, "running", [], [], 3, 3), "${hotUnits[suite]}"
-found, findings = probe.probe(*asked, [], probe.Cache()), comparison.findings_of(*asked)
-is_shared = bool(found) and comparison.shares("${others}" or findings, comparison.marks_of(found.shareable, *asked))
-print(json.dumps(dict(problem=found and found.text, isShared=is_shared, findings=findings)))`;
+asked = probe.Request("${lab.nodes[0]!.address}", 25, "running", [], [], 3, 3, is_quiet=True, master_copy="/run/master"), "${hotUnits[suite]}"
+(found, doubts), findings = probe.probe(*asked, [], probe.Cache()), comparison.findings_of(*asked)
+is_shared = bool(found) and any(one in ("${others}" or findings) for one in comparison.marks_of(found.shareable, *asked))
+print(json.dumps(dict(problem=found and found.text, isShared=is_shared, findings=findings, doubts=doubts)))`;
     const { stdout, stderr } = await execOnNode(lab, "node-01", ["python3", "-I", "-"], { stdin });
     assert.equal(stderr, "");
     return JSON.parse(stdout);
@@ -169,6 +171,48 @@ print(json.dumps(dict(problem=found and found.text, isShared=is_shared, findings
     });
     assert.equal(await verdict(), "answered");
     assert.doesNotMatch(await mailLog(), /reject|double-bounce|lost connection/);
+  });
+
+  test("the check logs no cancelled message, and marks the one that it discards", async () => {
+    await configure({});
+    assert.equal((await check()).problem, null);
+    const log = await mailLog();
+    const [, id] = /^(\w+): message-id=<discarded-intake-test@pulumi-pacemaker/m.exec(log)!;
+    assert.deepEqual(
+      log.split("\n").filter((line) => line.includes("removed") && !line.startsWith(id!)),
+      [],
+    );
+  });
+
+  const withoutDovecot = "-o smtpd_sasl_auth_enable=yes -o smtpd_sasl_type=dovecot -o smtpd_sasl_path=private/auth";
+
+  test("a service that Postfix has not loaded is only a doubt", async () => {
+    await configure({});
+    await shell(`echo 'submission inet n - y - - smtpd ${withoutDovecot}' >>/etc/postfix/master.cf`);
+    const { problem, doubts } = await check();
+    assert.deepEqual(
+      [problem, doubts, await verdict(), await send()],
+      [
+        null,
+        ["master.cf has a service on port 587 that Postfix has not loaded"],
+        "answered, (Postfix unloaded)",
+        "accepted",
+      ],
+    );
+  });
+
+  test("the check tests an option of master.cf only once Postfix has loaded it", async () => {
+    await configure({});
+    await check();
+    await shell(`postconf -M 'smtp/inet=smtp inet n - y - - smtpd ${withoutDovecot}'`);
+    assert.deepEqual([(await check()).problem, await send()], [null, "accepted"]);
+    await configure({});
+    assert.equal((await check()).problem, "the SASL server private/auth cannot be reached");
+  });
+
+  test("a declared port that is closed is a fault", async () => {
+    await configure({});
+    assert.equal(await verdict({ ports: [25, 587] }), "refusing, port configuration");
   });
 
   test("a policy server on trial is no fault", async () => {

@@ -141,6 +141,15 @@ for (const suite of onlyOn("bookworm"))
       await awaitAlerts(lab);
     });
 
+    await t.test("a node that the check doubts is reported", async () => {
+      const active = await activeNode(lab);
+      await runOn(lab, active, "echo '2525 inet n - y - - smtpd' >>/etc/postfix/master.cf");
+      await awaitAlerts(lab, `MailNodeUnsound on ${active}`);
+      assert.match(await guide.run(`${check} || :`), /WARNING - .*doubted: master\.cf has changed/);
+      await runOn(lab, active, "sed -i '$d' /etc/postfix/master.cf");
+      await awaitAlerts(lab);
+    });
+
     await t.test("the drill and an update move the stack, and no client sees an error", async () => {
       const before = await activeNode(lab);
       await guide.follow("The first drill");

@@ -33,6 +33,7 @@ import { diagnoseNotInstalled } from "../../diagnosis/missingAgent";
 import { isRunningCorrectly, diagnoseOnOfflineNode, onlineLocationsOf } from "../../diagnosis/locations";
 import {
   diagnoseHealthChecks,
+  diagnoseStandings,
   readHealthVerdicts,
   diagnoseSmtpFault,
   diagnoseUnfitStandby,
@@ -156,6 +157,7 @@ export function explainResources(
   const remarks = [
     ...clusterRemarks(inspection, running),
     ...diagnoseHealthChecks(inspection, healthChecks),
+    ...diagnoseStandings(healthChecks),
     ...diagnoseUnguardedNodes(inspection, primitives),
     ...smtp.flatMap(collectSmtpRemarks),
     ...standbys.flatMap(diagnoseUnfitStandby),

@@ -2,7 +2,7 @@
 import { joinWithAnd } from "../../diagnosis/causes/evidence";
 import { formatDiagnostic, formatSummary, type DiagnosticCode } from "../../diagnosis/diagnostic";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
-import { collectSmtpRemarks, describeSmtpFault, describeSmtpWarnings } from "../../diagnosis/smtp";
+import { collectSmtpRemarks, describeSmtpFault, describeSmtpWarnings, diagnoseStandings } from "../../diagnosis/smtp";
 import { isFencingDevice } from "../../model/cib";
 import { isHealthCheck, isPackageAgent } from "../../model/healthCheck";
 import { stableNodesOf } from "../../remotePostfix/intake";
@@ -62,6 +62,7 @@ export async function judge(
     ...describeRemarks(explanation, "mail-stalls", "mail-waits", "certificate-expiry", "unguarded-node"),
     ...describeRemarks(explanation, "stray-host", "outdated-files"),
     ...describeStopped(inspection, guards),
+    ...describeDoubts(explanation),
     ...(await findWeaknesses(services)),
   ];
   if (weaknesses.length > 0) return checkResult("WARNING", weaknesses);
@@ -128,6 +129,14 @@ function findOutages({ inspection, explanation, requested, missing }: CheckSubje
 function describeRemarks({ answers, remarks }: Explanation, ...codes: DiagnosticCode[]): string[] {
   const findings = [...answers.flatMap(({ causes }) => causes), ...remarks];
   return codes.flatMap((wanted) => findings.filter(({ code }) => code === wanted)).map(formatDiagnostic);
+}
+
+/** The check knows what a node has had, and what Postfix has loaded. The tests of `explain` do not. */
+function describeDoubts({ healthChecks, smtp }: Explanation): string[] {
+  const active = healthChecks.filter(({ node, service }) =>
+    smtp.some((one) => one.node === node && one.service === service),
+  );
+  return diagnoseStandings(active.filter(({ result }) => result === "passed")).map(({ text }) => text);
 }
 
 function describeOutcomes({ smtp }: Explanation, wanted: "unknown" | "not configured"): string[] {

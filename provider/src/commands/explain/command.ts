@@ -1,5 +1,5 @@
 /** `pulumi-pacemaker explain`: reports why a resource is not running, or why it runs on its node. */
-import { probeSmtp, probeStandbys, findSmtpTargets } from "../../remotePostfix/intake";
+import { probeSmtp, probeStandbys, findSmtpTargetsWithPorts } from "../../remotePostfix/intake";
 import { readDeliveries } from "../../remotePostfix/delivery";
 import { readSpoolReplicas } from "../../remotePostfix/replicas";
 import { findUnmanagedServices, readServiceQueues } from "../../remotePostfix/unmanaged";
@@ -138,7 +138,7 @@ async function collectExplanation(
   missingFiles: readonly MissingFiles[] = [],
 ): Promise<Explanation> {
   const requested = requestedPrimitives(inspection, ids);
-  const targets = findSmtpTargets(inspection).filter(
+  const targets = findSmtpTargetsWithPorts(inspection).filter(
     ({ service, addressId }) => requested.has(service) || requested.has(addressId),
   );
   const [smtp, standbys, queues, membership, network, revisions, strayHosts] = await Promise.all([

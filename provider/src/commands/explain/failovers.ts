@@ -158,7 +158,7 @@ function inferCauseFromState(inspection: ClusterInspection, id: string, from: st
   const ban = inspection.cib
     .memo(readHealthVerdicts, inspection)
     .find(({ service, node, result }) => result === "banned" && node === from && members.includes(service));
-  if (ban) return `${ban.check}: no answer`;
+  if (ban) return `${ban.check}: ${ban.reason ?? "no answer"}`;
   const [preference] = findPreferences(evidence, [id], to);
   return preference && `${preference.id} prefers ${to}`;
 }

@@ -80,7 +80,10 @@ function findUnfitNodes({ healthChecks, standbys }: Explanation, service: string
   return [
     ...healthChecks
       .filter((verdict) => verdict.service === service && ["failed", "banned"].includes(verdict.result))
-      .map(({ node, check }) => [node, `the health check ${check} has failed`] as const),
+      .map(
+        ({ node, check, reason }) =>
+          [node, `the health check ${check} ${reason ? `says "${reason}"` : "has failed"}`] as const,
+      ),
     ...standbys
       .filter((probe) => probe.service === service)
       .flatMap((probe) => {

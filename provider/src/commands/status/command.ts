@@ -4,7 +4,7 @@ import { queueOfNode, type Queues } from "../../remotePostfix/queues";
 import { readDeliveries } from "../../remotePostfix/delivery";
 import { readSpoolReplicas } from "../../remotePostfix/replicas";
 import { findUnmanagedServices, readServiceQueues, type UnmanagedService } from "../../remotePostfix/unmanaged";
-import { probeSmtp, probeStandbys, findSmtpTargets, type SmtpProbe } from "../../remotePostfix/intake";
+import { probeSmtp, probeStandbys, findSmtpTargetsWithPorts, type SmtpProbe } from "../../remotePostfix/intake";
 import { inspectCluster, type ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
@@ -112,7 +112,7 @@ export function createStatusReader(
   let probes: { at: number; of: string; found: Promise<SmtpProbe[]>; standbys: Promise<SmtpProbe[]> } | undefined;
   return async () => {
     const inspection = await inspectCluster(session);
-    const targets = findSmtpTargets(inspection);
+    const targets = findSmtpTargetsWithPorts(inspection);
     const targetsKey = JSON.stringify(targets);
     // The probes are awaited last, so that they run while the state and the queues are read.
     if (probes?.of !== targetsKey || Date.now() - probes.at > probeCacheMs)

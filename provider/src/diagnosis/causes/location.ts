@@ -1,6 +1,6 @@
 /** Evaluates location constraints: which nodes they exclude for a resource, and which they prefer. */
 import { isDrbdFenceConstraint } from "../../model/constraints";
-import { healthCheckBanConstraint } from "../../model/healthCheck";
+import { healthCheckBanConstraint, standingOf } from "../../model/healthCheck";
 import { evaluateRule } from "../../model/rule";
 import { formatRule } from "../../model/ruleText";
 import { infinityScore, formatScore, parseScore } from "../../model/score";
@@ -219,7 +219,7 @@ function banCauses(evidence: Evidence, constraint: XmlElement, subject: string):
           return {
             key: `${subject} ${id} ${name}`,
             nodes: [name],
-            diagnose: () => healthBanDiagnostic(constraint.attributes.rsc ?? subject, check, name),
+            diagnose: () => healthBanDiagnostic(evidence, constraint.attributes.rsc ?? subject, check, name),
           };
         const qualifiers = [
           ...(pattern === undefined ? [] : [`rsc-pattern ${pattern}`]),
@@ -254,13 +254,14 @@ function findBanningHealthCheck({ placement }: Evidence, constraint: string, rul
 /**
  * Builds the diagnostic for a ban by a health check. The remedy deletes the node attribute and keeps the constraint.
  */
-export function healthBanDiagnostic(address: string, check: string, node: string): Diagnostic {
+export function healthBanDiagnostic({ placement }: Evidence, address: string, check: string, node: string): Diagnostic {
+  const { reason } = standingOf(placement, check, node);
   return {
     code: "health-check-ban",
     subject: address,
     nodes: [node],
     details: [check],
-    text: `the health check ${check} has banned ${address} from ${node}, because that node did not take mail`,
+    text: `the health check ${check} has banned ${address} from ${node}${reason ? ` (${reason})` : ", because that node did not take mail"}`,
     remedy: commandRemedy(`attrd_updater --name ${check} --delete --node ${node}`),
   };
 }

@@ -1,6 +1,6 @@
 /** Lint rules that compare the CIB with the state of the nodes: systemd units, IP addresses, agents and Postfix. */
 import { isIPv6 } from "node:net";
-import { managedIpAddress } from "../../model/addresses";
+import { isUnannounced, managedIpAddress } from "../../model/addresses";
 import type { Primitive } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 import { indexBy, type Lookup } from "../../model/lookup";
@@ -130,7 +130,7 @@ export const nodeRules = {
           )([canonicalAddress(ip)])
           // A server behind a load balancer has the address on a loopback or dummy interface, and does not announce it.
           .filter(
-            ({ nic }) => !/^(lo|dummy)/.test(nic) && (!isLinkLocal(ip) || nic === primitive.options.nic?.split(":")[0]),
+            ({ nic }) => !isUnannounced(nic) && (!isLinkLocal(ip) || nic === primitive.options.nic?.split(":")[0]),
           )
           .map((address) => ({ node, address })),
       );
@@ -152,7 +152,7 @@ export const nodeRules = {
       firstHolders.set(key, firstHolder ?? primitive);
       // Servers behind a load balancer have the balancer's address on a loopback or dummy interface, which is not a
       // conflict.
-      const isOnLoopback = [primitive, firstHolder].some((holder) => /^(lo|dummy)/.test(holder?.options.nic ?? ""));
+      const isOnLoopback = [primitive, firstHolder].some((holder) => isUnannounced(holder?.options.nic));
       if (firstHolder === undefined || isOnLoopback) return [];
       const isRunning = ({ id }: Primitive): boolean => (evidence.status.resources.get(id)?.nodes ?? []).length > 0;
       const [kept, duplicate] =

@@ -68,7 +68,20 @@ is_served() (
     [ "$(attribute "$holder" "$resource" --query)" != failed ]
 )
 
-is_banned() { [ "$(attribute "$node" "$resource" --query)" = banned ]; }
+# Takes options of crm_attribute. This attribute keeps a ban over a reboot.
+lasting_ban() { timeout 10 crm_attribute --quiet --lifetime forever --node "$node" --name "$resource" "$@" 2>/dev/null; }
+
+is_banned() { [ "$(attribute "$node" "$resource" --query || lasting_ban --query)" = banned ]; }
+
+# Takes the endings of the names of the check's attributes.
+withdraw() { for ending; do attribute "$node" "$resource$ending" --delete; done; }
+
+# Whether the check stops only because this node shuts down, or is in standby.
+will_return() {
+  timeout 10 cibadmin --query --no-children --xpath \
+    "//*[@uname='$node']//nvpair[(@name='shutdown' and @value!='0') or (@name='standby' and (@value='on' or @value='true'))]" \
+    >/dev/null 2>&1
+}
 
 # Takes the exit code of the modules. `agentFaults` in model/healthCheck.ts has the values of the attribute.
 report_fault() {
@@ -81,8 +94,8 @@ report_fault() {
   [ "$(attribute "$node" "${resource}_broken" --query)" != "$fault" ] || return
   attribute "$node" "${resource}_broken" --update "$fault"
   if is_health_check; then
-    attribute "$node" "${resource}_findings" --delete
-    is_banned || attribute "$node" "$resource" --delete
+    withdraw _findings
+    is_banned || withdraw '' _grade _reason
   fi
   timeout 2 logger -p daemon.err -t "$resource" "the agent does not work: $fault (exit code $1)"
 }
@@ -95,7 +108,10 @@ run_monitor() {
   else
     report_fault $?
     # The end of a ban could move the stack back, so the ban stays until this node is needed.
-    if is_health_check && is_banned && ! is_served; then attribute "$node" "$resource" --delete; fi
+    if is_health_check && is_banned && ! is_served; then
+      lasting_ban --delete
+      withdraw '' _grade _reason
+    fi
   fi
 }
 
@@ -135,7 +151,8 @@ stop)
   end_process watcher
   end_process reporter
   if is_health_check; then
-    for ending in '' _alerts _findings _network; do attribute "$node" "$resource$ending" --delete; done
+    [ "$(lasting_ban --query)" != banned ] || will_return || lasting_ban --delete
+    withdraw '' _grade _reason _alerts _findings _network
   else
     run_modules
   fi

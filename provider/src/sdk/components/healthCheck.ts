@@ -2,7 +2,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isPcsDuration, parseDuration } from "../../model/duration";
 import {
+  defaultCheckPort,
   healthCheckBanConstraint,
+  healthCheckMeta,
   packageAgent,
   healthCheckDefaults,
   healthCheckPreference,
@@ -14,7 +16,7 @@ import { LocationConstraint } from "../locationConstraint";
 import { declareClonedAgent, identifyAgent, lastToStart, type AgentOwner, type BindAgents } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { inputError } from "./errorWithoutStack";
-import { smtpPort, type StackContext } from "./stackContext";
+import type { StackContext } from "./stackContext";
 import type { HealthCheckArgs } from "./stackArgs";
 
 const isValidDuration = (value: unknown): boolean =>
@@ -84,12 +86,11 @@ function resolveSettings(
   return inputs.apply(([healthCheck, ports, serviceTimeouts]) => {
     validateHealthCheck(name, healthCheck);
     assertStopTimeoutIsLongEnough(name, serviceTimeouts?.stop);
-    const defaultPort = ports.includes(smtpPort) ? smtpPort : ports[0];
     return {
       interval: healthCheck.interval ?? healthCheckDefaults.interval,
       timeout: parseDuration(healthCheck.timeout ?? healthCheckDefaults.timeout)! / 1000,
       failures: healthCheck.failures ?? healthCheckDefaults.failures,
-      port: healthCheck.port ?? defaultPort ?? smtpPort,
+      port: healthCheck.port ?? defaultCheckPort(ports),
       acceptsMail: healthCheck.acceptsMail ?? healthCheckDefaults.acceptsMail,
       network: healthCheck.network ?? healthCheckDefaults.network,
     };
@@ -116,6 +117,7 @@ export function declareHealthCheck(
     agent: deriveFromId(ids.check, packageAgent),
     options: { service: ids.service, address: ids.ip, ip, port, timeout, failures },
     operations: settings.apply(healthCheckOperations),
+    meta: pulumi.output(stack.listeningPorts).apply(healthCheckMeta),
   };
   const clone = declareClonedAgent(owner, check, inputs);
   const ban = new LocationConstraint(

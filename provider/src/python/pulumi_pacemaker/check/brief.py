@@ -1,10 +1,10 @@
-"""What the watcher of the network needs to know of the cluster. Each monitor hands it over."""
+"""What the watcher of the network needs to know of the cluster. It looks again when a monitor finds a change."""
 
 import ipaddress
 import json
-from typing import Any, Dict, List, NamedTuple
+from typing import Dict, List, NamedTuple
 
-from pulumi_pacemaker.network.attachment import UNANNOUNCED, Report, Scope, report_from
+from pulumi_pacemaker.network.attachment import Report, Scope, is_unannounced, report_from
 from pulumi_pacemaker.pacemaker import cluster, companions
 
 ADDRESS_AGENTS = ("IPaddr", "IPaddr2", "IPv6addr")
@@ -24,13 +24,10 @@ class Brief(NamedTuple):
     placed: List[str]
     failed: List[str]
     are_all_online: bool
+    is_banned: bool
 
     def reports(self) -> Dict[str, Report]:
         return {node: report_from(json.loads(text)) for node, text in self.published.items()}
-
-
-def brief_from(fields: List[Any]) -> Brief:
-    return Brief(Scope(*fields[0]), *fields[1:])
 
 
 def read_brief(status: cluster.Status, check: str, service: str, node: str) -> Brief:
@@ -46,7 +43,7 @@ def read_brief(status: cluster.Status, check: str, service: str, node: str) -> B
     for resource, address in companions.addresses_of(status.cib, service).items():
         options = cluster.options_of(status.cib.findall(f".//primitive[@id='{resource}']")[0])
         nic = options.get("nic", "").partition(":")[0]
-        if nic not in created and not nic.startswith(UNANNOUNCED) and "network_namespace" not in options:
+        if nic not in created and not is_unannounced(nic) and "network_namespace" not in options:
             ids[address], nics[address] = resource, nic
     floating = [normal(one.get("ip", one.get("ipv6addr", ""))) for kind, one in primitives if kind in ADDRESS_AGENTS]
     routes = [options.get("destination", "") for kind, options in primitives if kind == "Route"]
@@ -59,6 +56,7 @@ def read_brief(status: cluster.Status, check: str, service: str, node: str) -> B
         [address for address, resource in ids.items() if node in status.running_nodes(resource)],
         [address for address, resource in ids.items() if status.fail_counts(resource, node)],
         status.online == status.nodes,
+        status.attributes(node).get(check) == "banned",
     )
 
 

@@ -64,7 +64,3 @@ def marks_of(causes: List[Defect], request: Request, unit: str) -> List[str]:
     """The digests by which the findings of another node show that it has one of the causes too."""
     plan = plan_for(request, unit, Cache()) if any(one.problem == "configuration" for one in causes) else None
     return [digest_of_configuration(plan)] if plan else [digest_of_defect(one) for one in causes]
-
-
-def shares(findings: str, marks: List[str]) -> bool:
-    return not set(findings.split("-")).isdisjoint(marks)

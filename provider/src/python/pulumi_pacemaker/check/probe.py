@@ -3,13 +3,15 @@
 import subprocess
 import syslog
 import time
-from typing import List, NamedTuple, Optional
+from typing import List, NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.base.bounded import HUNG
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.intake.intake import Examination
 from pulumi_pacemaker.intake.parts import Defect
 from pulumi_pacemaker.intake.plan import Plan, is_below, make_plan, plan_of_port
+from pulumi_pacemaker.intake.silence import cleanup_looks_stuck
+from pulumi_pacemaker.intake.standalone import SPINNING_MASTER
 from pulumi_pacemaker.intake.visit import Request, Result
 from pulumi_pacemaker.postfix.instance import folder_of
 from pulumi_pacemaker.postfix.needs import port_of
@@ -24,6 +26,8 @@ SYMPTOMS = {
 
 class Problem(NamedTuple):
     text: str
+    # The same without the words of Postfix, which may quote a file, for every reader of the CIB.
+    reason: str
     # Whether a restart of Postfix may help.
     is_postfix_at_fault: bool = True
     # The systemd services that listen and do not reply.
@@ -34,19 +38,28 @@ class Problem(NamedTuple):
     shareable: List[Defect] = []
     # Whether the queue cannot take a message, which no start of Postfix changes.
     is_in_queue: bool = False
+    # Whether the dialogue at the check's own port has passed.
+    is_partial: bool = False
 
 
 def plan_for(request: Request, unit: str, cache: Cache) -> Optional[Plan]:
-    """Returns None if the configuration of this unit's Postfix is unknown, or has no service at the address."""
+    """Returns None if the configuration of this unit's Postfix is unknown."""
     try:
         folder = folder_of(unit, cache)
         if folder is None:
             return None
-        plan = make_plan(request, folder, cache)
+        return make_plan(request, folder, cache)
     except (subprocess.SubprocessError, OSError) as error:
         syslog.syslog(syslog.LOG_WARNING, f"the configuration of {unit} cannot be read: {error}")
         return None
-    return plan if plan.services else None
+
+
+def reason_of(defect: Defect) -> str:
+    if defect.part != "Postfix" or defect == SPINNING_MASTER:
+        return defect.text
+    return (
+        f"{'Postfix reports an error' if defect.problem == 'configuration' else 'the dialogue fails'} at {defect.name}"
+    )
 
 
 def problem_of(result: Result, request: Request, unit: str) -> Optional[Problem]:
@@ -59,21 +72,28 @@ def problem_of(result: Result, request: Request, unit: str) -> Optional[Problem]
     units = [] if queue else [one.unit for one in defects if one.unit and one.problem in (HUNG, "closed")]
     return Problem(
         "; ".join([*(one.text for one in defects), *symptoms]),
-        bool(symptoms) or unit in units or any(one.problem in ("dialogue", "configuration") for one in defects),
+        "; ".join([*map(reason_of, defects), *symptoms]),
+        bool(symptoms) or unit in units or any(one.part == "Postfix" for one in defects),
         units if request.needs_mail else [],
         any(one.problem == "full" and is_below(one.name, request.mounts) for one in queue),
         [] if queue else [one for one in defects if one.problem != "dialogue"],
         bool(queue),
+        not queue and result["port"] != request.port,
     )
 
 
-def probe(request: Request, unit: str, visits: List[float], cache: Cache) -> Optional[Problem]:
+def probe(request: Request, unit: str, visits: List[float], cache: Cache) -> Tuple[Optional[Problem], List[str]]:
+    """Also returns the doubts."""
     began = time.monotonic()
     plan = plan_for(request, unit, cache)
+    if request.role == "stopped" and not (plan and plan.services):
+        return None, ["Postfix has no SMTP service at the address"] if plan else []
     if plan and not request.needs_mail:
         plan = plan._replace(services=[one for one in plan.services if port_of(one) == request.port][:1])
     if not plan or not plan.services:
-        if request.role == "stopped":
-            return None
         plan, request = plan_of_port(request.port), request._replace(needs_mail=False)
-    return problem_of(Examination(request, plan, began, visits).result(), request, unit)
+    # A standby is asked at the loopback address, which does not show that it listens at the floating one.
+    request = request._replace(ports=list(dict.fromkeys([request.port, *request.ports])))
+    if request.role == "running" and request.needs_mail and not request.is_thorough:
+        request = request._replace(is_thorough=cleanup_looks_stuck())
+    return problem_of(Examination(request, plan, began, visits).result(), request, unit), list(plan.unloaded)

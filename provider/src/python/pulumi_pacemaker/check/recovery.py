@@ -3,11 +3,10 @@
 import syslog
 from typing import List, Set
 
-from pulumi_pacemaker.check.memory import Memory
 from pulumi_pacemaker.pacemaker import cluster, companions
 
 
-def request(resource: str, node: str) -> None:
+def request(resource: str, node: str, reason: str) -> None:
     """Reports the resource as failed, unless Pacemaker would respond in a way that nobody has asked for."""
     refusal = f"{resource} is not reported as failed: the on-fail of the operation asyncmon"
     if cluster.on_fail_of_report(resource, "fences"):
@@ -15,7 +14,7 @@ def request(resource: str, node: str) -> None:
     elif cluster.on_fail_of_report(resource, "differs"):
         syslog.syslog(syslog.LOG_ERR, f"{refusal} may differ from that of the monitor")
     else:
-        syslog.syslog(syslog.LOG_ERR, f"reporting {resource} as failed on this node")
+        syslog.syslog(syslog.LOG_ERR, f"reporting {resource} as failed on this node: {reason}")
         cluster.report_failure(resource, node)
 
 
@@ -26,12 +25,6 @@ def running_units(status: cluster.Status, service: str, node: str, units: List[s
         for resource in sorted(companions.find(status.cib, service))
         if status.unit_of(resource) in units and node in status.running_nodes(resource)
     ]
-
-
-def restart_hung(resources: List[str], node: str, memory: Memory) -> None:
-    if resources and memory.may_try("restarts"):
-        for resource in resources:
-            request(resource, node)
 
 
 def awaiting_retry(status: cluster.Status, service: str, node: str) -> Set[str]:
@@ -45,11 +38,6 @@ def awaiting_retry(status: cluster.Status, service: str, node: str) -> Set[str]:
             return False
         return 0 < int(threshold) <= sum(map(int, counts)) < cluster.INFINITY
 
-    return set(filter(awaits_retry, companions.find(status.cib, service) | {service}))
-
-
-def retry_now(resources: Set[str], node: str, memory: Memory) -> None:
-    if resources and memory.may_try("retries"):
-        for resource in sorted(resources):
-            syslog.syslog(syslog.LOG_NOTICE, f"clearing the failure of {resource}: no other node can serve")
-            cluster.clear_failure(resource, node)
+    crashed = set(filter(awaits_retry, companions.find(status.cib, service) | {service}))
+    # A cleanup before the stop would find a hung service active, and leave it so.
+    return set() if any(status.on_node(one, node) for one in crashed) else crashed

@@ -15,7 +15,7 @@ from pulumi_pacemaker.base.bounded import HUNG, Step
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.owners import listeners_at, listeners_of_path, sockets_on, unit_of
 from pulumi_pacemaker.check import recovery
-from pulumi_pacemaker.check.memory import Memory
+from pulumi_pacemaker.check.notes import Notes
 from pulumi_pacemaker.delivery.hops import Hop
 from pulumi_pacemaker.delivery.stalls import Survey
 from pulumi_pacemaker.pacemaker import cluster
@@ -33,27 +33,27 @@ QMGR = Hop("qmgr")
 
 
 def review_deliveries(
-    status: cluster.Status, service: str, node: str, memory: Memory, timeout: float, cache: Cache
+    status: cluster.Status, service: str, node: str, notes: Notes, timeout: float, cache: Cache
 ) -> None:
-    folder = folder_of(status.unit_of(service), cache) if memory.is_review_due() else None
+    folder = folder_of(status.unit_of(service), cache) if notes.is_review_due() else None
     if folder is None:
         return
     if not any(queued.messages(setting(folder, "queue_directory", cache), *QUEUES)):
-        memory.forget("awaited")
+        notes.forget("awaited")
         return
     survey, seconds = Survey(read_configuration(folder), 0), max(timeout, ANSWER_SECONDS)
-    for hop in idle_parts(survey, memory.facts):
+    for hop in idle_parts(survey, notes.facts):
         if hop == QMGR:
-            restart_qmgr(survey, memory, seconds)
+            restart_qmgr(survey, notes, seconds)
             continue
         unit = unit_at(hop, survey.queue)
         resources = recovery.running_units(status, service, node, [unit] if unit else [])
-        if resources and hangs(hop, survey.queue, seconds) and memory.may_unblock():
+        if resources and hangs(hop, survey.queue, seconds) and notes.may_unblock():
             syslog.syslog(syslog.LOG_ERR, f"{service} delivers no mail: {unit} does not answer")
             # The restarted server gets the whole patience again.
-            memory.forget("awaited")
+            notes.forget("awaited")
             for resource in resources:
-                recovery.request(resource, node)
+                recovery.request(resource, node, "mail waits for it")
 
 
 def idle_parts(survey: Survey, facts: Dict[str, Any]) -> List[Hop]:
@@ -75,7 +75,7 @@ def idle_parts(survey: Survey, facts: Dict[str, Any]) -> List[Hop]:
     return idle
 
 
-def restart_qmgr(survey: Survey, memory: Memory, seconds: float) -> None:
+def restart_qmgr(survey: Survey, notes: Notes, seconds: float) -> None:
     """The master starts a new qmgr, as it does after its own watchdog has ended one. No session is affected."""
 
     def ask_for_scan() -> None:
@@ -87,7 +87,7 @@ def restart_qmgr(survey: Survey, memory: Memory, seconds: float) -> None:
 
     managers = [one for one in survey.daemons if one.name in ("qmgr", "oqmgr")]
     is_hung = any(one.is_stopped for one in managers) or Step(ask_for_scan, seconds).result() == HUNG
-    if managers and is_hung and memory.may_unblock():
+    if managers and is_hung and notes.may_unblock():
         syslog.syslog(syslog.LOG_ERR, "restarting qmgr: it does not answer, and mail waits in the incoming queue")
         for manager in managers:
             os.kill(manager.pid, signal.SIGKILL)

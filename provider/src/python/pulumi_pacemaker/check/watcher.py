@@ -1,4 +1,4 @@
-"""Watches the network of this node between the monitors. It asks Pacemaker only while something is wrong."""
+"""The sensor of the network. It runs between the monitors, and asks Pacemaker before each decision."""
 
 import json
 import math
@@ -6,79 +6,60 @@ import select
 import subprocess
 import syslog
 import time
-from typing import Callable, Dict, Optional, Set, Tuple
+from typing import Callable, List, Optional
 
 from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.check.bans import Bans
-from pulumi_pacemaker.check.brief import Brief, attribute_of, read_brief
-from pulumi_pacemaker.check.repairs import Repairs
+from pulumi_pacemaker.check.brief import Brief, attribute_of
+from pulumi_pacemaker.check.step import Stepper
+from pulumi_pacemaker.decision.actions import Do
+from pulumi_pacemaker.decision.decide import LOOK_SECONDS
+from pulumi_pacemaker.decision.facts import Address, Facts
 from pulumi_pacemaker.network import kernel
-from pulumi_pacemaker.network.attachment import Report, fields_of, rank_of
+from pulumi_pacemaker.network.attachment import NO_LINK, Report, fields_of, holder_of
 from pulumi_pacemaker.network.frames import packets_of
 from pulumi_pacemaker.network.sensor import Sensor
 from pulumi_pacemaker.pacemaker import cluster
-from pulumi_pacemaker.pacemaker.ocf import option
 
 # A router may put its answers last while it is busy.
 GATEWAY_SECONDS = 10
-LOOK_SECONDS = 1
 # Changes of the kernel's tables come in bursts.
 BURST_SECONDS = 0.1
 
 
-def changes_of(reports: Dict[str, Report]) -> Set[Tuple[str, int]]:
-    return {(node, one.changes) for node, report in reports.items() for one in report.values() if one.changes}
-
-
 class Watcher:
-    def __init__(self, check: str, interval: float, brief: Brief) -> None:
-        self.check = check
-        self.node = option("CRM_meta_on_node")
-        self.round_seconds = min(interval / 4, 1)
-        rounds = max(3, math.ceil(float(option("timeout")) / self.round_seconds))
+    def __init__(self, check: str) -> None:
+        self.stepper = Stepper(check, Cache())
+        self.settings, self.node = self.stepper.settings, self.stepper.node
+        seconds = self.settings.round_seconds()
+        rounds = max(3, math.ceil(self.settings.timeout / seconds))
         self.changes = kernel.subscribe()
-        self.sensor = Sensor(rounds, max(2 * rounds, math.ceil(GATEWAY_SECONDS / self.round_seconds)))
-        self.bans = Bans(check, self.round_seconds)
-        self.repairs = Repairs(self.sensor)
-        self.cache = Cache()
+        self.sensor = Sensor(rounds, max(2 * rounds, math.ceil(GATEWAY_SECONDS / seconds)))
+        self.brief: Optional[Brief] = None
         self.report: Report = {}
-        self.others: Dict[str, Report] = {}
-        self.published = ""
-        self.troubles: object = []
+        self.troubles: List[object] = []
         self.change_count = 0
         self.next_round = self.next_look = 0.0
-        self.brief = brief
-        self.compare()
+        self.published = ""
+        self.failed_looks = 0
 
-    def watch(self, news: Callable[[], Optional[Brief]]) -> None:
-        """`news` returns the brief of a monitor once. It raises SystemExit when the watcher must end."""
-        while True:
+    def watch(self, exchange: Callable[[], str]) -> None:
+        """Returns when Pacemaker is gone. `exchange` raises SystemExit when the monitors have ended."""
+        news = ""
+        while self.failed_looks * LOOK_SECONDS < self.settings.fresh_seconds():
+            earlier, news = news, exchange()
+            if news != earlier:
+                self.look_soon()
             try:
-                self.accept(news())
-                self.step()
+                self.work()
+                self.wait()
             except subprocess.SubprocessError as error:
-                syslog.syslog(syslog.LOG_WARNING, f"the test of the network will try again: {error}")
+                syslog.syslog(syslog.LOG_WARNING, f"the test of the network cannot act: {error}")
+                self.failed_looks, self.next_look = self.failed_looks + 1, 0
                 time.sleep(LOOK_SECONDS)
-            self.wait()
 
-    def accept(self, brief: Optional[Brief]) -> None:
-        if brief is None:
-            return
-        earlier, self.brief = self.brief, brief
-        # Pacemaker forgets the attributes of a node that it has lost sight of.
-        self.published = brief.published.get(self.node, "")
-        if brief.are_all_online and not earlier.are_all_online:
-            self.repairs.note_fault()
-        if brief != earlier:
-            self.compare()
-
-    def compare(self) -> None:
-        earlier = changes_of(self.others)
-        self.others = {node: one for node, one in self.brief.reports().items() if node != self.node}
-        # A fault of another node can make a start fail on this one.
-        if changes_of(self.others) - earlier:
-            self.repairs.note_fault()
-        self.sensor.update(self.brief.scope, list(self.others.values()))
+    def look_soon(self) -> None:
+        """The look is late, so that it does not slow down a move."""
+        self.next_look = min(self.next_look, time.monotonic() + LOOK_SECONDS)
 
     def wait(self) -> None:
         seconds = max(0.0, min(self.next_round, self.next_look) - time.monotonic())
@@ -86,60 +67,71 @@ class Watcher:
             time.sleep(BURST_SECONDS)
             for _ in packets_of(self.changes):
                 pass
-            self.sensor.tables = kernel.read_tables()
-            self.compare()
+            earlier, self.sensor.tables = self.sensor.tables, kernel.read_tables()
+            if self.sensor.tables != earlier:
+                self.sensor.update(self.sensor.scope, self.sensor.peers)
+                self.look_soon()
 
-    def step(self) -> None:
-        now = time.monotonic()
-        if now >= self.next_round:
+    def work(self) -> None:
+        if self.brief and time.monotonic() >= self.next_round:
             self.sensor.next_round()
-            self.next_round = time.monotonic() + self.round_seconds
+            self.next_round = time.monotonic() + self.settings.round_seconds()
+        if self.renew_report() or time.monotonic() >= self.next_look:
+            self.look()
+
+    def renew_report(self) -> bool:
+        """Returns whether it has changed."""
         earlier = self.report
         if self.sensor.is_conclusive():
-            self.report = self.sensor.report()
-        troubles = [*rank_of(self.report), *(one for one in self.brief.ids if not self.repairs.can_start(one))]
-        if troubles != self.troubles:
-            self.troubles, self.change_count = troubles, self.change_count + 1
-            self.repairs.note_fault()
-        self.publish(earlier)
-        if rank_of(self.report) != rank_of(earlier):
-            self.look(now)
-        elif not (rank_of(self.report) or self.bans.is_banning or self.repairs.may_be_needed(self.brief)):
-            # The first look after a change of the addresses is late, so that it does not slow down a move.
-            self.next_look = self.next_round + LOOK_SECONDS
-        elif now >= self.next_look:
-            self.look(now)
-        # A node that is about to give way must not draw the clients back.
-        if not self.bans.is_banning:
-            self.repairs.announce(self.brief)
+            found = self.sensor.report()
+            troubles: List[object] = [(ip, one.fault) for ip, one in found.items() if one.fault]
+            troubles += [ip for ip in found if not self.is_findable(ip)]
+            self.troubles, self.change_count = troubles, self.change_count + (troubles != self.troubles)
+            self.report = {ip: one._replace(changes=self.change_count) for ip, one in found.items()}
+        return self.report != earlier
 
-    def publish(self, earlier: Report) -> None:
-        for address, one in self.report.items():
-            if one.fault != (earlier[address].fault if address in earlier else ""):
-                state = " ".join([one.fault or "no fault", *one.lost])
-                syslog.syslog(
-                    syslog.LOG_WARNING, f"the network of {address} on {one.interface or 'this node'}: {state}"
-                )
-        counted = {address: one._replace(changes=self.change_count) for address, one in self.report.items()}
-        text = json.dumps(fields_of(counted), separators=(",", ":"))
-        if self.report and text != self.published:
-            cluster.publish(attribute_of(self.check), self.node, text)
+    def look(self) -> None:
+        decision = self.stepper.step(self.sense)
+        self.failed_looks, self.next_look = 0, decision.wake_at or math.inf
+        for action in decision.actions:
+            hearing = self.sensor.hearings.get(holder_of(self.sensor.tables, action.subject))
+            if action.kind is Do.ANNOUNCE and hearing:
+                hearing.port.announce(action.subject)
+
+    def sense(self, facts: Facts) -> Facts:
+        brief = self.stepper.brief
+        if brief != self.brief:
+            self.brief = brief
+            self.sensor.update(brief.scope, [one.report for one in facts.peers if one.report])
+            self.renew_report()
+        text = json.dumps(fields_of(self.report), separators=(",", ":"))
+        # Pacemaker forgets the attributes of a node that it has lost sight of.
+        if self.report and not text == self.published == brief.published.get(self.node):
+            cluster.publish(attribute_of(self.stepper.check), self.node, text)
             self.published = text
+        addresses = tuple(self.address_of(ip, brief) for ip in brief.ids)
+        return facts._replace(report=self.report or None, addresses=addresses)
 
-    def look(self, now: float) -> None:
-        self.next_look = now + LOOK_SECONDS
-        status = cluster.current_status(self.cache, self.check, option("service"))
-        self.accept(read_brief(status, self.check, option("service"), self.node))
-        parts = [
-            one
-            for name in (option("service"), *self.brief.ids.values())
-            for one in cluster.elements_of(status.root, name)
-        ]
-        is_managed = all(one.get("managed") == "true" for one in parts if cluster.nodes_of([one]) <= {self.node})
-        if self.report and is_managed and self.node in status.running_nodes(self.check):
-            self.bans.review(status, self.report, self.others, now)
-            if self.bans.is_banning:
-                self.repairs.give_way(self.brief)
-            self.repairs.review(status, self.brief)
-            if self.bans.due is not None and self.bans.due > now:
-                self.next_look = min(self.next_look, self.bans.due)
+    def is_findable(self, ip: str) -> bool:
+        return bool(self.sensor.attachments[ip].subnet or self.sensor.scope.nics[ip])
+
+    def address_of(self, ip: str, brief: Brief) -> Address:
+        status, resource, attachment = self.stepper.status, brief.ids[ip], self.sensor.attachments[ip]
+        link, is_placed = self.sensor.tables.links.get(attachment.interface), ip in brief.placed
+        is_held = bool(holder_of(self.sensor.tables, ip) or (is_placed and link and ip in link.addresses))
+        if is_placed:
+            # While a restart for new parameters waits for the grace period, the kernel has the old address.
+            is_changing = not is_held and resource in cluster.stopping_on(self.node)
+        else:
+            is_changing = bool(status.on_node(resource, self.node))
+        return Address(
+            ip,
+            resource,
+            is_held,
+            has_link=attachment.fault not in NO_LINK,
+            is_findable=self.is_findable(ip),
+            is_placed=is_placed,
+            is_changing=is_changing,
+            runs_elsewhere=bool(status.running_nodes(resource) - {self.node}),
+            has_failed=ip in brief.failed,
+        )

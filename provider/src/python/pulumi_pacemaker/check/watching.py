@@ -1,60 +1,84 @@
 """Starts and ends the watcher of the network. It is a child of a monitor, and lives for as long as monitors follow."""
 
+import contextlib
 import json
 import sys
 import time
-from typing import Optional
 
 from pulumi_pacemaker.base.cache import stamp_of
 from pulumi_pacemaker.base.log import log_exception
-from pulumi_pacemaker.check import bans
-from pulumi_pacemaker.check.brief import Brief, attribute_of, brief_from
-from pulumi_pacemaker.check.memory import remove
+from pulumi_pacemaker.check.brief import Brief, attribute_of
+from pulumi_pacemaker.check.notes import remove
+from pulumi_pacemaker.decision.facts import Settings
 from pulumi_pacemaker.pacemaker import background, cluster
 from pulumi_pacemaker.pacemaker.ocf import option, seconds, state_folder
 
 
 class Watching:
-    def __init__(self, check: str) -> None:
+    def __init__(self, check: str, settings: Settings) -> None:
         self.check = check
+        self.settings = settings
         self.process = state_folder() / f"{check}.watcher"
         self.brief = state_folder() / f"{check}.brief"
+        self.pulse = state_folder() / f"{check}.watcher-pulse"
         self.error = state_folder() / f"{check}.watcher-error"
-        self.last_news = ""
+        self.next_pulse = 0.0
 
-    def keep_up(self, brief: Brief, interval: float) -> str:
+    def is_fresh(self) -> bool:
+        """Whether the watcher is at work, so that its last report counts. It may be waiting for a command."""
+        with contextlib.suppress(OSError, ValueError):
+            age = time.monotonic() - float(self.pulse.read_text())
+            return self.settings.tests_network and age < cluster.COMMAND_TIMEOUT_SECONDS + self.settings.fresh_seconds()
+        return False
+
+    def keep_up(self, brief: Brief) -> str:
         """Returns the error with which the last watcher has ended, if any."""
-        background.replace(self.brief, json.dumps([time.monotonic() + interval + seconds("timeout"), brief]))
-        error = self.error.read_text() if self.error.exists() else ""
-        remove(self.error)
-        settings = f"{interval} {stamp_of(sys.argv[0], sys.executable)}"
-        if background.note_of(self.process) != settings:
-            background.kill(self.process)
-            background.spawn(lambda: background.register(self.process, settings), lambda: self.run(brief, interval))
-        return error
+        try:
+            if not self.settings.tests_network:
+                self.end()
+                return ""
+            error = self.error.read_text() if self.error.exists() else ""
+            remove(self.error)
+            note = f"{self.settings} {stamp_of(sys.argv[0], sys.executable)}"
+            is_replaced = background.note_of(self.process) != note or not self.is_fresh()
+            if is_replaced:
+                background.kill(self.process)
+            lease = time.monotonic() + self.settings.interval + seconds("timeout")
+            background.replace(self.brief, json.dumps([lease, repr(brief)]))
+            if is_replaced:
+                self.beat()
+                background.spawn(lambda: background.register(self.process, note), self.run)
+            return error
+        except OSError as failure:
+            return repr(failure)
 
-    def run(self, brief: Brief, interval: float) -> None:
+    def run(self) -> None:
         try:
             from pulumi_pacemaker.check.watcher import Watcher
 
-            Watcher(self.check, interval, brief).watch(self.news)
+            Watcher(self.check).watch(self.exchange)
         except Exception as error:
             log_exception("the test of the network has ended")
             self.error.write_text(repr(error))
-            bans.lift(self.check)
         finally:
+            remove(self.pulse)
             cluster.publish(attribute_of(self.check), option("CRM_meta_on_node"), None)
 
-    def news(self) -> Optional[Brief]:
-        earlier, self.last_news = self.last_news, self.brief.read_text()
-        lease, fields = json.loads(self.last_news)
+    def beat(self) -> None:
+        if time.monotonic() >= self.next_pulse:
+            background.replace(self.pulse, str(time.monotonic()))
+            self.next_pulse = time.monotonic() + self.settings.fresh_seconds() / 2
+
+    def exchange(self) -> str:
+        """Gives a sign of life, and returns a text that changes with the brief of the monitors."""
+        lease, brief = json.loads(self.brief.read_text())
         if time.monotonic() > lease:
             raise SystemExit
-        return None if self.last_news == earlier else brief_from(fields)
+        self.beat()
+        return str(brief)
 
     def end(self) -> None:
         if self.brief.exists():
             background.kill(self.process)
-            bans.lift(self.check)
             cluster.publish(attribute_of(self.check), option("CRM_meta_on_node"), None)
-            remove(self.process, self.error, self.brief)
+            remove(self.process, self.pulse, self.error, self.brief)

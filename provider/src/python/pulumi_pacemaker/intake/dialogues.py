@@ -13,7 +13,13 @@ from pulumi_pacemaker.intake.parts import Defect, Inspection, time_left
 from pulumi_pacemaker.intake.plan import Plan
 from pulumi_pacemaker.intake.replies import blamed
 from pulumi_pacemaker.intake.silence import looks_stuck
-from pulumi_pacemaker.intake.standalone import RATE_LIMITS, StandAloneDialogue, can_start, without_site_policy
+from pulumi_pacemaker.intake.standalone import (
+    RATE_LIMITS,
+    StandAloneDialogue,
+    can_start,
+    without_queue_file,
+    without_site_policy,
+)
 from pulumi_pacemaker.intake.visit import Request, Result, Visit, dialogue_defect
 from pulumi_pacemaker.postfix.configuration import Service, seconds_of
 from pulumi_pacemaker.postfix.needs import named_files, port_of
@@ -81,11 +87,12 @@ class Dialogues:
         return {**result, "defects": causes}
 
     def ask_stand_alone(self, service: Service) -> Result:
-        dialogue = StandAloneDialogue(service, self.plan.folder, self.inspection, self.deadline)
+        asked = without_queue_file(service) if self.request.is_quiet else service
+        dialogue = StandAloneDialogue(asked, self.plan.folder, self.inspection, self.deadline)
         dialogue.hold()
         # A site may refuse our client, for example for its reserved address, before it meets what real clients do.
-        lenient = without_site_policy(service)
-        if dialogue.is_stopped_by_policy and not dialogue.faults and lenient is not service:
+        lenient = without_site_policy(asked)
+        if dialogue.is_stopped_by_policy and not dialogue.faults and lenient is not asked:
             dialogue = StandAloneDialogue(lenient, self.plan.folder, self.inspection, self.deadline)
             dialogue.hold()
         if dialogue.faults:

@@ -10,6 +10,7 @@ from typing import List
 from pulumi_pacemaker.intake.dialogues import FAILURES, Dialogues, refusing
 from pulumi_pacemaker.intake.parts import Defect, Inspection
 from pulumi_pacemaker.intake.plan import Plan
+from pulumi_pacemaker.intake.ports import closed_port, is_open
 from pulumi_pacemaker.intake.visit import Request, Result, Visit
 from pulumi_pacemaker.postfix.configuration import Service
 from pulumi_pacemaker.postfix.needs import port_of
@@ -43,7 +44,11 @@ class Examination:
             results.append({"port": port_of(service), **self.judge(service)})
             if results[-1]["outcome"] in FAILURES:
                 return results[-1]
-        return with_remarks(results[0], [one for result in results[1:] for one in result.get("defects", [])])
+        closed = [one for one in self.request.ports if not is_open(self.request.address, one)]
+        if closed:
+            return {"port": closed[0], **refusing("dialogue", list(map(closed_port, closed)))}
+        unloaded = [Defect("Postfix", "master.cf", "unloaded", False, text) for text in self.plan.unloaded]
+        return with_remarks(results[0], unloaded + [one for result in results[1:] for one in result.get("defects", [])])
 
     def judge(self, service: Service) -> Result:
         return self.dialogues.hold(service)

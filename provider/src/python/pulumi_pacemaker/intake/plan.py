@@ -1,10 +1,14 @@
 """Reads from the configuration which SMTP services a node has at an address, and which parts they need."""
 
+import contextlib
+import subprocess
+from pathlib import Path
 from typing import List, NamedTuple
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.intake.keys import demands_tls, key_files
 from pulumi_pacemaker.intake.parts import Part, certificate_part, queue_part, resolver_part, server_part, table_part
+from pulumi_pacemaker.intake.ports import is_open
 from pulumi_pacemaker.intake.standalone import CLIENT_DOMAIN
 from pulumi_pacemaker.intake.visit import Request
 from pulumi_pacemaker.postfix.configuration import (
@@ -15,7 +19,8 @@ from pulumi_pacemaker.postfix.configuration import (
     items,
     read_despite_tables,
 )
-from pulumi_pacemaker.postfix.instance import stamp_of_configuration
+from pulumi_pacemaker.postfix.instance import setting, stamp_of_configuration
+from pulumi_pacemaker.postfix.loaded import earlier_master, seconds_since_edit
 from pulumi_pacemaker.postfix.needs import (
     ADDRESS_CLASSES,
     file_tables,
@@ -28,6 +33,8 @@ from pulumi_pacemaker.postfix.needs import (
 from pulumi_pacemaker.postfix.reach import Origin
 
 IMPLICIT_TLS_PORT = 465
+# A rollout reloads Postfix within this time after it has replaced the files.
+RELOAD_SECONDS = 10
 
 DEFAULTS = [
     *ADDRESS_CLASSES,
@@ -45,6 +52,8 @@ class Plan(NamedTuple):
     # The SMTP services at the address. The one that was asked for comes first.
     services: List[Service]
     parts: List[Part]
+    # How the files differ from what the running Postfix has loaded.
+    unloaded: List[str] = []
 
     def receiver_of(self, service: Service) -> Service:
         """The smtpd service that gets the clients: the service itself, or the one behind its postscreen."""
@@ -56,12 +65,19 @@ def is_below(path: str, folders: List[str]) -> bool:
 
 
 def make_plan(request: Request, folder: str, cache: Cache) -> Plan:
-    configuration = cache.get(
-        "configuration", stamp_of_configuration(folder), lambda: read_despite_tables(folder, DEFAULTS)
-    )
+    stamp, unloaded = stamp_of_configuration(folder), []
+    is_running, master = request.role == "running", None
+    if is_running and request.master_copy:
+        with contextlib.suppress(subprocess.CalledProcessError):
+            master = earlier_master(folder, setting(folder, "queue_directory", cache), Path(request.master_copy))
+    if master and seconds_since_edit(folder) > RELOAD_SECONDS:
+        unloaded.append("master.cf has changed since Postfix has loaded it")
+    configuration = cache.get("configuration", (stamp, master), lambda: read_despite_tables(folder, DEFAULTS, master))
     services = services_at(configuration, request.address)
     services.sort(key=lambda one: (port_of(one) != request.port, port_of(one)))
-    plan = Plan(folder, configuration, services, [])
+    closed = [one for one in services[1:] if is_running and not is_open(request.address, port_of(one))]
+    unloaded += [f"master.cf has a service on port {port_of(one)} that Postfix has not loaded" for one in closed]
+    plan = Plan(folder, configuration, [one for one in services if one not in closed], [], unloaded)
     return plan if request.role == "remote" or not services else plan._replace(parts=parts_of(request, plan))
 
 

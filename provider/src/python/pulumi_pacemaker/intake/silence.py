@@ -2,13 +2,14 @@
 
 import contextlib
 import os
+import re
 import select
 import socket
 import time
 from typing import List, NamedTuple
 
 from pulumi_pacemaker.base.backlog import backlogs_on
-from pulumi_pacemaker.base.owners import Process, TcpSocket, all_processes, listeners_at, sockets_on, unit_of
+from pulumi_pacemaker.base.owners import Process, TcpSocket, all_processes, listeners_at, read_text, sockets_on, unit_of
 from pulumi_pacemaker.postfix.master import activity_of, has_spun
 
 POLL_SECONDS = 0.1
@@ -34,6 +35,12 @@ def looks_stuck(port: int) -> bool:
             return False
     listening = [one for one in sockets_on(port) if one.is_listening]
     return not listening or any(one.has_backlog or any(owner.is_stopped for owner in one.owners) for one in listening)
+
+
+def cleanup_looks_stuck() -> bool:
+    """Whether a connection waits for a cleanup process, or a signal has stopped one."""
+    is_awaited = re.search(r"(?m) 02 +0 \S*cleanup\S*$", read_text("/proc/net/unix")) is not None
+    return is_awaited or any(one.is_stopped and one.name == "cleanup" for one in all_processes())
 
 
 def explain_silence(waiting: Waiting, seconds: float) -> str:

@@ -54,6 +54,14 @@ OVERRIDES = {
     "unknown_hostname_reject_code": "550",
 }
 
+# With these, smtpd collects the envelope for a proxy filter, to which it would connect only after DATA.
+WITHOUT_QUEUE_FILE = {
+    "smtpd_proxy_filter": "unix:private/none",
+    "smtpd_proxy_options": "speed_adjust",
+    # It would demand more free space than Postfix's own smtpd does.
+    "message_size_limit": "1024",
+}
+
 # The restrictions by which a site refuses particular clients, names and addresses.
 SITE_POLICY = re.compile(r"(?<![^\s,])(?=check_\w+_access\b|reject_(rbl|rhsbl|non_fqdn|unverified)_)")
 
@@ -77,6 +85,10 @@ def without_site_policy(service: Service) -> Service:
     lists = {name: value for name, value in service.settings.items() if re.fullmatch(r"smtpd_\w+_restrictions", name)}
     changed = {name: SITE_POLICY.sub("warn_if_reject ", value) for name, value in lists.items()}
     return service if changed == lists else with_options(service, changed)
+
+
+def without_queue_file(service: Service) -> Service:
+    return service if service.settings.get("smtpd_proxy_filter") else with_options(service, WITHOUT_QUEUE_FILE)
 
 
 def with_options(service: Service, options: Dict[str, str]) -> Service:
@@ -158,7 +170,8 @@ class StandAloneDialogue(Session):
                 with contextlib.suppress(subprocess.TimeoutExpired):
                     smtpd.wait(PROMPT_SECONDS)
                 smtpd.kill()
-        refill_flow_tokens(self.service.settings["queue_directory"])
+        if self.service.settings.get("smtpd_proxy_filter") != WITHOUT_QUEUE_FILE["smtpd_proxy_filter"]:
+            refill_flow_tokens(self.service.settings["queue_directory"])
 
     def connect(self) -> None:
         """`hold` has made the connection."""

@@ -36,6 +36,12 @@ class Request(NamedTuple):
     is_thorough: bool = True
     # Whether the previous test has failed.
     is_retry: bool = False
+    # Further ports that must be open.
+    ports: List[int] = []
+    # Whether the dialogue up to RCPT does without a queue file, whose removal Postfix 3.10 would log.
+    is_quiet: bool = False
+    # The file in which the health check keeps the master.cf that Postfix has loaded.
+    master_copy: str = ""
 
 
 def is_local(address: str) -> bool:

@@ -7,7 +7,16 @@ from collections import defaultdict
 from typing import DefaultDict, Dict, List, Set
 
 from pulumi_pacemaker.network import kernel
-from pulumi_pacemaker.network.attachment import RANKS, Attachment, Report, Scope, compare, describe
+from pulumi_pacemaker.network.attachment import (
+    NO_LINK,
+    Attachment,
+    History,
+    Report,
+    Scope,
+    compare,
+    describe,
+    holder_of,
+)
 from pulumi_pacemaker.network.frames import Port
 
 MOST_WITNESSES = 4
@@ -34,7 +43,7 @@ class Hearing:
         self.misses = {one: 0 if one in self.answering else self.misses.get(one, 0) + 1 for one in self.asked}
         self.has_heard |= bool(self.answering)
         self.heard_gateways = (self.heard_gateways | self.answering) & gateways
-        nodes = {one.own for one in peers if one.own and RANKS.get(one.fault, 0) < RANKS["down"]}
+        nodes = {one.own for one in peers if one.own and one.fault not in NO_LINK}
         known = gateways | nodes | {one for peer in peers for one in peer.gateways}
         if self.answering & known or not known:
             self.witnesses = []
@@ -62,7 +71,7 @@ class Sensor:
         self.scope = Scope({}, [], [])
         self.peers: List[Report] = []
         self.attachments: Report = {}
-        self.once_had: DefaultDict[str, Set[str]] = defaultdict(set)
+        self.histories: DefaultDict[str, History] = defaultdict(History)
         self.hearings: Dict[str, Hearing] = {}
 
     def peers_at(self, address: str) -> List[Attachment]:
@@ -77,7 +86,8 @@ class Sensor:
             guesses = [one.interface for one in (earlier.get(address, Attachment()), *others)]
             own = describe(self.tables, scope, address, guesses)
             if not own.fault:
-                own = compare(self.tables, own, others, self.once_had[address], bool(nic))
+                is_active = bool(holder_of(self.tables, address))
+                own = compare(self.tables, own, others, self.histories[address], bool(nic), is_active)
             self.attachments[address] = own
         hearings, self.hearings = self.hearings, {}
         for link in filter(None, (self.tables.links.get(one.interface) for one in self.attachments.values())):
@@ -93,7 +103,7 @@ class Sensor:
             hearing.next_round(
                 gateways, [one for address in here for one in self.peers_at(address)], self.scope.floating
             )
-            if any(RANKS[one.fault] == RANKS["down"] for one in here.values()):
+            if any(one.fault in NO_LINK for one in here.values()):
                 # A switch may take half a minute to forward frames on a link that has come back.
                 hearing.has_heard = False
 
@@ -102,16 +112,18 @@ class Sensor:
 
     def with_frames(self, own: Attachment) -> Attachment:
         hearing = self.hearings.get(own.interface)
-        if hearing is None or RANKS[own.fault] > RANKS["silent"]:
-            return own
-        faults = [own.fault]
-        if hearing.silence >= self.silent_rounds:
-            faults.append("silent")
-        if own.gateways and all(hearing.misses.get(one, 0) >= self.gateway_rounds for one in own.gateways):
-            faults.append("no-gateway")
-        # A single lost frame is not worth a new report.
-        witnesses = hearing.witnesses if hearing.silence != 1 else []
-        return own._replace(fault=max(faults, key=RANKS.__getitem__), witnesses=witnesses)
+        if hearing is None or own.fault in NO_LINK:
+            return own._replace(is_untested=own.fault not in NO_LINK)
+        mute = [one for one in own.gateways if hearing.misses.get(one, 0) >= self.gateway_rounds]
+        fault = "no-gateway" if mute and own.fault != "no-default-route" else own.fault
+        return own._replace(
+            fault="silent" if hearing.silence >= self.silent_rounds else fault,
+            # A single lost frame is not worth a new report.
+            witnesses=hearing.witnesses if hearing.silence != 1 else [],
+            mute=mute,
+            unheard=[one for one in own.gateways if one not in hearing.heard_gateways],
+            is_untested=not (hearing.asked and hearing.has_heard),
+        )
 
     def is_conclusive(self) -> bool:
         """Whether the report has a fault, or else the hosts that should answer have done so."""

@@ -7,7 +7,7 @@ import time
 
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.network import kernel
-from pulumi_pacemaker.network.attachment import Scope, fields_of, holder_of, report_from
+from pulumi_pacemaker.network.attachment import NO_LINK, Scope, fields_of, holder_of, report_from
 from pulumi_pacemaker.network.sensor import MOST_WITNESSES, Sensor
 
 # The wait for the answers of each round.
@@ -17,7 +17,7 @@ ROUND_SECONDS = (0.02, 0.2, 0.8, 1, 1)
 def listen(sensor: Sensor) -> None:
     sensor.next_round()
     for seconds in ROUND_SECONDS:
-        if all(one.fault or sensor.is_proven(one) for one in sensor.attachments.values()):
+        if all(one.fault in NO_LINK or (sensor.is_proven(one) and not one.unheard) for one in sensor.report().values()):
             return
         time.sleep(seconds * scaled(1))
         sensor.next_round()
@@ -27,9 +27,10 @@ def main() -> None:
     request = json.loads(sys.argv[1])
     scope, sensor = Scope(**request["scope"]), Sensor(len(ROUND_SECONDS), len(ROUND_SECONDS))
     sensor.update(scope, [report_from(one) for one in request.get("peers", [])])
+    report = sensor.attachments
     if "peers" in request and os.geteuid() == 0:
         listen(sensor)
-    report = sensor.report()
+        report = sensor.report()
     interfaces = set() if "peers" in request else {one.interface for one in report.values()}
     hosts = {name: [one for one in kernel.neighbours(name) if one not in scope.floating] for name in interfaces}
     report = {

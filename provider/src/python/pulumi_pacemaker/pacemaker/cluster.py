@@ -4,6 +4,7 @@ import contextlib
 import os
 import subprocess
 import tempfile
+from copy import deepcopy
 from typing import Dict, Iterable, Iterator, List, Optional, Set
 from xml.etree import ElementTree
 
@@ -78,8 +79,11 @@ class Status:
         # The nodes on which the check runs. A status that does not show it yet rules out no node.
         self.checked = nodes_of(instances(root, check)) or self.nodes
         self.online = {node.get("name", "") for node in root.findall("nodes/node[@online='true']")}
-        results = {node: self.attributes(node).get(check) for node in self.online}
-        self.results: Dict[str, str] = {node: result for node, result in results.items() if result}
+
+    def has_quorum(self) -> bool:
+        """Whether this partition may run resources."""
+        paths = ("current_dc[@with_quorum='true']", "cluster_options[@no-quorum-policy='ignore']")
+        return any(self.root.find(f"summary/{one}") is not None for one in paths)
 
     def running_nodes(self, resource: str) -> Set[str]:
         """The nodes where the resource is up, and where Pacemaker neither acts on it nor is told to leave it alone."""
@@ -119,8 +123,9 @@ class Status:
     def on_node(self, resource: str, node: str) -> List[ElementTree.Element]:
         return [one for one in elements_of(self.root, resource) if node in nodes_of([one])]
 
-    def passing(self) -> Set[str]:
-        return {node for node in self.running if self.results.get(node) == "passed"}
+    def permanent_attributes(self, node: str) -> Dict[str, str]:
+        found = [one for one in self.cib.findall("configuration/nodes/node") if one.get("uname") == node]
+        return options_of(found[0]) if found else {}
 
 
 def current_status(cache: Cache, check: str, service: str) -> Status:
@@ -137,6 +142,11 @@ def publish(check: str, node: str, result: Optional[str]) -> None:
     run(tool + ["--name", check, "--node", node] + (["--update", result] if result else ["--delete"]))
 
 
+def publish_permanently(name: str, node: str, value: str) -> None:
+    change = ["--update", value] if value else ["--delete"]
+    run(["crm_attribute", "--lifetime", "forever", "--name", name, "--node", node, *change])
+
+
 def on_fail_of_report(service: str, question: str) -> bool:
     script = shell_library("onFail.sh") + 'on_fail_of_report "$@"'
     return run(["sh", "-c", script, "onFail", service, question]).strip() == b"yes"
@@ -150,12 +160,30 @@ def clear_failure(resource: str, node: str, *options: str) -> None:
     run(["crm_resource", "--cleanup", "--resource", resource, "--node", node, *options])
 
 
-def would_serve(address: str, service: str, without: Iterable[str]) -> bool:
-    """Whether the scheduler would run the address with the service if the address were banned from these nodes.
+def stopping_on(node: str) -> Set[str]:
+    """The resources that the scheduler will stop on the node, or that are stopping."""
+    plan = simulate("--live-check")
+    # The summary of the actions also calls it a restart if a clone stops on the other nodes only.
+    planned = {
+        one.get("resource", "").partition(":")[0]
+        for one in plan.findall("transition/rsc_action[@op='stop']")
+        if one.get("node") == node
+    }
+    return planned | {
+        one.get("id", "").partition(":")[0]
+        for one in plan.findall("cluster_status//resource")
+        if "Stopping" in (one.get("role"), one.get("pending")) and node in nodes_of([one])
+    }
+
+
+def place_of(cib: ElementTree.Element, check: str, address: str, service: str, without: Iterable[str]) -> str:
+    """Where the scheduler would run the address with the service if the check banned exactly these nodes, or "".
 
     A node in standby would also give up its connections to remote nodes, which could then not serve.
     """
-    cib = read_cib()
+    cib = deepcopy(cib)
+    for verdict in cib.findall(f".//instance_attributes/nvpair[@name='{check}'][@value='banned']"):
+        verdict.set("value", "failed")
     for constraints in cib.findall("configuration/constraints"):
         for number, node in enumerate(without):
             ban = {"id": f"hypothetical-ban-{number}", "rsc": address, "node": node, "score": "-INFINITY"}
@@ -164,4 +192,4 @@ def would_serve(address: str, service: str, without: Iterable[str]) -> bool:
         result = simulate("--xml-file", copy)
     # If the scheduler has nothing to do, crm_simulate may print the current status only.
     outcome = (result.findall("cluster_status") + result.findall("revised_cluster_status"))[-1]
-    return bool(nodes_of(instances(outcome, address)) & nodes_of(instances(outcome, service)))
+    return min(nodes_of(instances(outcome, address)) & nodes_of(instances(outcome, service)), default="")

@@ -98,15 +98,20 @@ def read_configuration(folder: str, copy: Optional[str] = None, also: Sequence[s
     return Configuration(settings, services, set(postconf(source, "-dH")))
 
 
-def read_despite_tables(folder: str, also: Sequence[str]) -> Configuration:
-    """postconf fails if it cannot parse the settings of a database. It then gets a copy that hides these from it."""
+def read_despite_tables(folder: str, also: Sequence[str], master: Optional[bytes] = None) -> Configuration:
+    """postconf fails if it cannot parse the settings of a database. It then gets a copy that hides these from it.
+
+    `master` stands in for the content of master.cf.
+    """
     with contextlib.suppress(subprocess.CalledProcessError):
-        return read_configuration(folder, also=also)
+        if master is None:
+            return read_configuration(folder, also=also)
     with tempfile.TemporaryDirectory() as copy:
         for name in ("main.cf", "master.cf"):
             with open(os.path.join(folder, name), "rb") as source, open(os.path.join(copy, name), "wb") as target:
                 database = rb"\b(ldap|memcache|mongodb|mysql|pgsql|sqlite)(?=:)"
-                target.write(re.sub(database, rb"\1" + UNOPENED.encode(), source.read()))
+                content = master if master and name == "master.cf" else source.read()
+                target.write(re.sub(database, rb"\1" + UNOPENED.encode(), content))
             # Postfix waits until a file that was just written is a second old.
             os.utime(os.path.join(copy, name), (0, 0))
         return read_configuration(folder, copy, also)

@@ -1,8 +1,9 @@
 """Asks Pacemaker which addresses belong to a Postfix, and what is about to happen to them on this node."""
 
-from typing import List, Set
+from typing import List, Optional, Set
 
 from pulumi_pacemaker.base.cache import Cache, stamp_of
+from pulumi_pacemaker.decision.grades import read_grade, skips_grace
 from pulumi_pacemaker.pacemaker import cluster, companions, ocf
 
 HEALTH_CHECK = ".//primitive[@provider='pulumi-pacemaker']"
@@ -34,35 +35,24 @@ class Stack:
         # In hot standby, the members next to the address have these constraints of model/networkMembers.ts.
         ties = [one.attrib for one in status.cib.iter("rsc_colocation") if one.get("id", "").endswith("-network")]
         parts |= {one["rsc"] for one in ties if one.get("with-rsc") in self.addresses}
-        verdicts = [
-            status.attributes(node).get(one.get("id", ""))
+        checks = [
+            one.get("id", "")
             for one in status.cib.findall(HEALTH_CHECK)
             if cluster.options_of(one).get("service") == self.service
         ]
-        # Without quorum, another node may already have the address.
-        lacks_quorum = status.root.find("summary/current_dc[@with_quorum='true']") is None
-        ignores_quorum = status.root.find("summary/cluster_options[@no-quorum-policy='ignore']") is not None
         return (
-            (lacks_quorum and not ignores_quorum)
+            # Without quorum, another node may already have the address.
+            not status.has_quorum()
             or any(one.get("failed") == "true" for part in parts for one in status.on_node(part, node))
-            or any(verdict in ("failing", "failed", "banned") for verdict in verdicts)
+            or any(skips_grace(status.attributes(node).get(one, ""), self.grade_by(one)) for one in checks)
         )
+
+    def grade_by(self, check: str) -> Optional[int]:
+        return read_grade(self.status.attributes(self.node).get(f"{check}_grade", ""))
 
     def stopping(self) -> Set[str]:
         """Those of Postfix and its addresses that the scheduler will stop on this node, or that are stopping."""
-        plan = cluster.simulate("--live-check")
-        # The summary of the actions also calls it a restart if Postfix stops on the other nodes only.
-        planned = {
-            one.get("resource", "").partition(":")[0]
-            for one in plan.findall("transition/rsc_action[@op='stop']")
-            if one.get("node") == self.node
-        }
-        under_way = {
-            one.get("id", "").partition(":")[0]
-            for one in plan.findall("cluster_status//resource")
-            if "Stopping" in (one.get("role"), one.get("pending")) and self.node in cluster.nodes_of([one])
-        }
-        return (planned | under_way) & {self.service, *self.addresses}
+        return cluster.stopping_on(self.node) & {self.service, *self.addresses}
 
     def is_leaving_as_planned(self) -> bool:
         """Whether the stop is still to come or under way, or has ended. The daemons of a stopped master may linger."""

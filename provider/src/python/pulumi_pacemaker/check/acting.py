@@ -1,0 +1,42 @@
+"""Carries out an action of the decision, and logs its reason."""
+
+import syslog
+
+from pulumi_pacemaker.check import recovery
+from pulumi_pacemaker.decision.actions import Action, Do
+from pulumi_pacemaker.decision.facts import Facts
+from pulumi_pacemaker.network import kernel
+from pulumi_pacemaker.network.attachment import holder_of
+from pulumi_pacemaker.pacemaker import cluster
+
+
+def carry_out(action: Action, check: str, facts: Facts) -> None:
+    """The watcher makes an announcement itself, because it has the sockets."""
+    kind, subject, reason, value = action
+    node, address = facts.own.name, facts.settings.address
+    if kind is Do.SET_VERDICT:
+        cluster.publish(check, subject, value)
+        if value == "banned":
+            syslog.syslog(syslog.LOG_ERR, f"banning {address} from this node ({reason})")
+        elif subject == node and facts.own.verdict == "banned":
+            syslog.syslog(syslog.LOG_NOTICE, f"{address} may run on this node again: {reason}")
+    elif kind is Do.SET_LASTING_BAN:
+        cluster.publish_permanently(check, subject, value)
+    elif kind is Do.SET_GRADE:
+        cluster.publish(f"{check}_grade", subject, value)
+    elif kind is Do.SET_REASON:
+        cluster.publish(f"{check}_reason", subject, value)
+        syslog.syslog(syslog.LOG_WARNING, f"the standing of this node: {reason or 'sound'}")
+    elif kind is Do.STAY:
+        syslog.syslog(syslog.LOG_ERR, f"{subject} stays on this node: {reason}")
+    elif kind is Do.RESTART:
+        recovery.request(subject, node, reason)
+    elif kind in (Do.CLEAN_UP, Do.CLEAN_UP_ALONE):
+        syslog.syslog(syslog.LOG_NOTICE, f"clearing the failure of {subject}: {reason}")
+        # Without --force, the failures of the whole group are cleared.
+        cluster.clear_failure(subject, node, *(["--force"] if kind is Do.CLEAN_UP_ALONE else []))
+    elif kind is Do.REMOVE:
+        tables = kernel.read_tables()
+        if holder_of(tables, subject):
+            syslog.syslog(syslog.LOG_WARNING, f"removing {subject}: {reason}")
+            kernel.delete_address(tables.links[holder_of(tables, subject)], subject)

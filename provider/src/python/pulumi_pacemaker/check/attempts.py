@@ -1,0 +1,112 @@
+"""The sensor of Postfix: it tells what can be tested on this node, and turns a test into a fact."""
+
+import re
+import syslog
+import time
+from typing import List
+
+from pulumi_pacemaker.check import comparison, recovery
+from pulumi_pacemaker.check.notes import Notes
+from pulumi_pacemaker.check.probe import Problem, probe
+from pulumi_pacemaker.check.step import Stepper
+from pulumi_pacemaker.decision.evidence import Evidence
+from pulumi_pacemaker.decision.facts import Attempt, Fault
+from pulumi_pacemaker.decision.grades import PORT, POSTFIX
+from pulumi_pacemaker.intake.ports import is_open
+from pulumi_pacemaker.intake.visit import Request
+from pulumi_pacemaker.pacemaker import companions
+from pulumi_pacemaker.pacemaker.ocf import option, state_folder
+
+# The pause between two thorough tests of a node that passes.
+THOROUGH_SECONDS = 30
+LONGEST_REASON = 200
+
+
+class Attempts:
+    def __init__(self, stepper: Stepper, notes: Notes) -> None:
+        self.stepper = stepper
+        self.notes = notes
+        self.settings, self.node = stepper.settings, stepper.node
+        self.is_group_complete = True
+
+    def unit(self) -> str:
+        return self.stepper.status.unit_of(self.settings.service)
+
+    def role(self) -> str:
+        """Returns nothing while the check waits for a resource that runs with Postfix."""
+        status, node, service = self.stepper.status, self.node, self.settings.service
+        others = companions.find(status.cib, service)
+        is_running = node in status.running
+        unready = {one for one in others if is_running and not companions.is_ready(status, one, node)}
+        self.is_group_complete = not unready
+        # A start has its own timeout, so the limit of the wait does not apply to it.
+        awaited = self.notes.wait_for(unready) | {one for one in unready if companions.is_starting(status, one, node)}
+        if awaited:
+            syslog.syslog(syslog.LOG_INFO, f"the check of {service} waits for {', '.join(sorted(awaited))}")
+        if is_running:
+            return "" if awaited else "running"
+        if not self.settings.tests_intake or status.is_cloned or not status.running:
+            return ""
+        clones = filter(status.is_in_clone, others)
+        return "stopped" if all(companions.is_ready(status, one, node) for one in clones) else ""
+
+    def request(self, role: str) -> Request:
+        mounts, seconds = companions.mounts(self.stepper.status, self.settings.service), self.settings.timeout
+        return Request(option("ip"), int(option("port")), role, mounts, [self.unit()], seconds, seconds)._replace(
+            needs_mail=self.settings.tests_intake, master_copy=str(state_folder() / f"{self.stepper.check}.master")
+        )
+
+    def declared_ports(self, role: str) -> List[int]:
+        """A port may belong to another member of the group. `healthCheckMeta` in model/healthCheck.ts has the name."""
+        declared = self.stepper.status.meta(self.stepper.check, "listening-ports")
+        return list(map(int, re.findall(r"\d+", declared))) if role == "running" and self.is_group_complete else []
+
+    def make(self, role: str, evidence: Evidence) -> Attempt:
+        began, request, declared = time.monotonic(), self.request(role), self.declared_ports(role)
+        # An update may declare a port before Postfix gets it, so only a port that has been open can fail.
+        opened = [one for one in declared if one in self.notes.facts.get("ports", []) or is_open(request.address, one)]
+        if role == "running" and self.is_group_complete:
+            self.notes.facts["ports"] = opened
+        # A node that fails deletes the passes of the others, so the pass to which the address moves is thorough.
+        is_thorough = self.notes.is_due("thorough", THOROUGH_SECONDS if evidence.has_passed else 0)
+        is_retry = evidence.fault is not None or evidence.misses > 0
+        request = request._replace(ports=opened, is_thorough=is_thorough, is_retry=is_retry, is_quiet=not is_retry)
+        problem, doubts = probe(request, self.unit(), self.notes.visits, self.stepper.cache)
+        doubts += [f"nothing listens on port {one}" for one in declared if one not in opened]
+        if problem:
+            syslog.syslog(syslog.LOG_WARNING, f"the check of {self.settings.service} failed: {problem.text}")
+        return Attempt(began, self.fault_of(problem, request) if problem else None, printable("; ".join(doubts)))
+
+    def fault_of(self, problem: Problem, request: Request) -> Fault:
+        is_compared = request.role == "running" and self.may_be_shared(problem)
+        return Fault(
+            printable(problem.reason),
+            PORT if problem.is_partial else POSTFIX,
+            causes=("queue",) if problem.is_in_queue else tuple(map(comparison.digest_of_defect, problem.shareable)),
+            marks=tuple(comparison.marks_of(problem.shareable, request, self.unit())) if is_compared else (),
+            moves_along=problem.moves_along,
+            is_in_queue=problem.is_in_queue,
+            is_in_postfix=problem.is_postfix_at_fault,
+            hung=tuple(self.resources_of(problem.hung_units)),
+        )
+
+    def resources_of(self, units: List[str]) -> List[str]:
+        return recovery.running_units(self.stepper.status, self.settings.service, self.node, units)
+
+    def may_be_shared(self, problem: Problem) -> bool:
+        """A service that moves with Postfix is started anew, and a dialogue that passes elsewhere is proof enough.
+
+        It is no proof for a table, of which a running daemon may still have an earlier version.
+        """
+        if self.resources_of([one.unit for one in problem.shareable if one.unit]):
+            return False
+        return any(one.part in ("table", "port") or not self.stepper.status.is_cloned for one in problem.shareable)
+
+    def findings(self) -> str:
+        role = "running" if self.node in self.stepper.status.running else "stopped"
+        return comparison.findings_of(self.request(role), self.unit())
+
+
+def printable(text: str) -> str:
+    """A reason goes into the CIB, and into the labels of an exporter."""
+    return re.sub(r"[^ -~]", "?", text)[:LONGEST_REASON].strip()

@@ -1,0 +1,69 @@
+"""Reads from Pacemaker's status the facts that the decision needs."""
+
+import os
+from functools import lru_cache
+from typing import FrozenSet, Tuple
+
+from pulumi_pacemaker.check import comparison
+from pulumi_pacemaker.check.brief import Brief, read_brief
+from pulumi_pacemaker.decision.facts import Facts, Node, Settings
+from pulumi_pacemaker.decision.grades import read_grade
+from pulumi_pacemaker.pacemaker import cluster
+from pulumi_pacemaker.pacemaker.ocf import option, seconds
+
+OCF_NOT_INSTALLED = 5
+
+
+def read_settings() -> Settings:
+    # model/healthCheckOperations.ts sets the tens for acceptsMail, and the ones for network.
+    intake, network = divmod(int(os.environ.get("OCF_CHECK_LEVEL") or 0), 10)
+    times = seconds("interval"), float(option("timeout"))
+    return Settings(option("service"), option("address"), *times, int(option("failures")), intake > 0, network > 0)
+
+
+def read_facts(status: cluster.Status, check: str, node: str, settings: Settings) -> Tuple[Facts, Brief]:
+    """Leaves out the time, and what the sensors of this node add."""
+    service, address, cib = settings.service, settings.address, status.cib
+    brief = read_brief(status, check, service, node)
+    reports = brief.reports() if settings.tests_network else {}
+    # files/placement.ts writes this rule.
+    marks = cib.findall(f".//rsc_location[@id='pulumi-current-{address}']//expression[@operation='not_defined']")
+    missing = f".//lrm_resource[@id='{check}']/lrm_rsc_op[@rc-code='{OCF_NOT_INSTALLED}']"
+    without_agent = {one.get("uname") for one in cib.findall("status/node_state") if one.findall(missing)}
+
+    def node_of(name: str) -> Node:
+        attributes, permanent = status.attributes(name), status.permanent_attributes(name)
+        findings = attributes.get(comparison.attribute_of(check))
+        return Node(
+            name,
+            verdict=attributes.get(check) or permanent.get(check, ""),
+            grade=read_grade(attributes.get(f"{check}_grade", "")),
+            reason=attributes.get(f"{check}_reason", ""),
+            report=reports.get(name),
+            findings=frozenset(findings.split("-")) if findings else None,
+            has_lasting_ban=permanent.get(check) == "banned",
+            runs_postfix=name in status.running,
+            runs_check=name in status.checked,
+            lacks_agent=name in without_agent - status.checked,
+            is_outdated=any(one.get("attribute") in permanent for one in marks),
+        )
+
+    @lru_cache(maxsize=None)
+    def place(allowed: FrozenSet[str]) -> str:
+        return cluster.place_of(cib, check, address, service, status.nodes - allowed)
+
+    holders = cluster.nodes_of(cluster.elements_of(status.root, address)) & status.online
+    parts = [one for name in (check, service, *brief.ids.values()) for one in cluster.elements_of(status.root, name)]
+    facts = Facts(
+        settings,
+        read_at=0,
+        own=node_of(node),
+        peers=tuple(map(node_of, sorted(status.online - {node}))),
+        place=place,
+        holder=node if node in holders else min(holders, default=""),
+        is_hot=status.is_cloned,
+        is_managed=all(one.get("managed") == "true" for one in parts if cluster.nodes_of([one]) <= {node}),
+        has_quorum=status.has_quorum(),
+        are_all_online=brief.are_all_online,
+    )
+    return facts, brief

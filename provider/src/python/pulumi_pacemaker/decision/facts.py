@@ -1,0 +1,112 @@
+"""What the sensors tell the decision. All times are seconds of the monotonic clock."""
+
+from typing import Callable, FrozenSet, NamedTuple, Optional, Tuple
+
+from pulumi_pacemaker.decision.grades import POSTFIX
+from pulumi_pacemaker.network.attachment import Report
+
+
+class Settings(NamedTuple):
+    # The ids of the resources.
+    service: str
+    address: str
+    interval: float
+    timeout: float
+    failures: int
+    tests_intake: bool
+    tests_network: bool
+
+    def round_seconds(self) -> float:
+        """The time between two tests of the frames."""
+        return min(self.interval / 4, 1)
+
+    def fresh_seconds(self) -> float:
+        """How long an answer of Pacemaker and a report of the network count."""
+        return min(3 * self.interval, 15)
+
+
+class Node(NamedTuple):
+    """What the CIB says of an online node."""
+
+    name: str
+    verdict: str = ""
+    grade: Optional[int] = None
+    reason: str = ""
+    report: Optional[Report] = None
+    # The digests of check/comparison.py.
+    findings: Optional[FrozenSet[str]] = None
+    # Whether a permanent attribute bans the node, also after a reboot.
+    has_lasting_ban: bool = False
+    runs_postfix: bool = False
+    runs_check: bool = True
+    lacks_agent: bool = False
+    is_outdated: bool = False
+
+
+class Fault(NamedTuple):
+    reason: str
+    grade: int = POSTFIX
+    # The digests of the parts that have failed.
+    causes: Tuple[str, ...] = ()
+    # A node whose findings have one of these digests would fail too.
+    marks: Tuple[str, ...] = ()
+    # Whether the cause would move with Postfix.
+    moves_along: bool = False
+    is_in_queue: bool = False
+    # Whether a restart of Postfix may help.
+    is_in_postfix: bool = True
+    # The resources beside Postfix that listen and do not reply.
+    hung: Tuple[str, ...] = ()
+
+
+class Attempt(NamedTuple):
+    """One test of Postfix, or on a cold standby of its parts."""
+
+    began: float
+    fault: Optional[Fault] = None
+    doubt: str = ""
+
+
+class Address(NamedTuple):
+    """What the kernel and Pacemaker say of a floating address on this node."""
+
+    ip: str
+    resource: str
+    is_held: bool = False
+    has_link: bool = True
+    # Whether IPaddr2 finds the interface. If not, its start fails, and its stop leaves the address.
+    is_findable: bool = True
+    is_placed: bool = False
+    # Whether Pacemaker starts or stops it here, is about to stop it, or has failed to.
+    is_changing: bool = False
+    runs_elsewhere: bool = False
+    has_failed: bool = False
+
+
+class Facts(NamedTuple):
+    settings: Settings
+    # When Pacemaker has answered.
+    read_at: float
+    own: Node
+    peers: Tuple[Node, ...]
+    # Where the scheduler would run the address with Postfix if the check banned all nodes but these, or "".
+    place: Callable[[FrozenSet[str]], str]
+    # The node that has the address, or "".
+    holder: str
+    is_hot: bool
+    # What can be tested on this node: a "running" Postfix, the parts of a "stopped" one, or nothing.
+    role: str = ""
+    # The attempt that has just ended.
+    attempt: Optional[Attempt] = None
+    # What the sensor of this node's network has found. The CIB may not have it yet.
+    report: Optional[Report] = None
+    # These are given only together with a look at the kernel.
+    addresses: Tuple[Address, ...] = ()
+    # The resources that wait here for the end of their failure-timeout.
+    crashed: Tuple[str, ...] = ()
+    is_managed: bool = True
+    has_quorum: bool = True
+    are_all_online: bool = True
+
+    def has_address(self) -> bool:
+        return self.holder == self.own.name

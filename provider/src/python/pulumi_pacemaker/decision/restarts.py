@@ -1,0 +1,41 @@
+"""The restarts that the check asks of Pacemaker. Each is limited in number."""
+
+from typing import List, NamedTuple, Optional, Tuple
+
+from pulumi_pacemaker.decision.actions import Action, Do
+from pulumi_pacemaker.decision.facts import Fault
+from pulumi_pacemaker.decision.grades import REMOTE
+from pulumi_pacemaker.decision.situation import Situation
+
+# How often the check tries one remedy without a pass in between, and how long it then pauses.
+MOST_TRIES = 3
+PAUSE_SECONDS = 600
+
+
+class Tries(NamedTuple):
+    made: int = 0
+    forgotten_at: float = 0
+
+    def spend(self, now: float) -> Optional["Tries"]:
+        """Returns None if the remedy has been tried too often."""
+        made = self.made if now < self.forgotten_at else 0
+        return Tries(made + 1, now + PAUSE_SECONDS) if made < MOST_TRIES else None
+
+
+def limited(tries: Tries, actions: List[Action], now: float) -> Tuple[Tries, List[Action]]:
+    spent = tries.spend(now) if actions else None
+    return (spent, actions) if spent else (tries, [])
+
+
+def restart_hung(fault: Optional[Fault]) -> List[Action]:
+    return [Action(Do.RESTART, one, fault.reason) for one in fault.hung] if fault else []
+
+
+def retry_crashed(situation: Situation) -> List[Action]:
+    """A crashed resource waits for its failure-timeout so that the address moves. That needs another node."""
+    if not situation.facts.crashed:
+        return []
+    reachable = situation.open_nodes(max(REMOTE, situation.network.grade + 1))
+    if situation.could_serve(one for one in reachable if one.verdict != "failed"):
+        return []
+    return [Action(Do.CLEAN_UP, one, "no other node can serve") for one in situation.facts.crashed]

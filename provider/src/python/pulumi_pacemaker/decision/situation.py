@@ -1,0 +1,50 @@
+"""This node beside the others, and the questions that the rules ask about them."""
+
+from typing import Dict, Iterable, List, NamedTuple
+
+from pulumi_pacemaker.decision.facts import Facts, Node
+from pulumi_pacemaker.decision.grades import OUTDATED, SOUND, Standing, combined, fails, implied_by
+from pulumi_pacemaker.decision.reach import grade_network
+
+
+class Situation(NamedTuple):
+    facts: Facts
+    network: Standing
+    # The grade of each other node.
+    grades: Dict[str, int]
+
+    def open_nodes(self, below: int) -> List[Node]:
+        """The other nodes that are not banned, and have a smaller grade than this."""
+        return [one for one in self.facts.peers if one.verdict != "banned" and self.grades[one.name] < below]
+
+    def rivals(self, below: int) -> List[Node]:
+        """Those of them whose own check vouches for that grade. Only these are a reason to begin a ban."""
+        return [one for one in self.open_nodes(below) if one.runs_check and one.verdict != "failing"]
+
+    def could_serve(self, nodes: Iterable[Node]) -> bool:
+        names = frozenset(one.name for one in nodes)
+        return bool(names and self.facts.place(names))
+
+    def would_attract(self) -> bool:
+        """Whether the scheduler would choose this node if it had no ban."""
+        own, peers = self.facts.own.name, self.facts.peers
+        return self.facts.place(frozenset([own, *(one.name for one in peers if one.verdict != "banned")])) == own
+
+    def has_standby(self) -> bool:
+        verdict = "passed" if self.facts.is_hot else ""
+        ready = [one for one in self.facts.peers if one.runs_check and one.verdict == verdict]
+        return self.could_serve(one for one in ready if not fails(self.grades[one.name]))
+
+
+def situation_of(facts: Facts) -> Situation:
+    def grade_of(node: Node) -> int:
+        others = [facts.report, *(one.report for one in facts.peers if one is not node)]
+        return combined(
+            implied_by(node.verdict) if node.grade is None else node.grade,
+            # The node may not have seen yet what the report of another one proves.
+            grade_network(node.report, others).grade,
+            OUTDATED if node.is_outdated and not facts.own.is_outdated else SOUND,
+        )
+
+    network = grade_network(facts.report, [one.report for one in facts.peers])
+    return Situation(facts, network, {one.name: grade_of(one) for one in facts.peers})
