@@ -29,6 +29,12 @@ export const servicePrefix = (family: Family): string => withPrefix(family, serv
 export const gatewayAddress = (family: Family): string => serviceHost(family, 1);
 export const serviceFloatingAddress = (family: Family): string => serviceHost(family, 25);
 export const remoteClientAddress = (family: Family): string => remoteHost(family, 2);
+export const remotePrefix = (family: Family): string => withPrefix(family, remoteHost(family, 0).replace("::0", "::"));
+export const unusedServiceAddress = (family: Family): string => serviceHost(family, 99);
+export const defaultRoute = (family: Family): string => (family === 4 ? "0.0.0.0/0" : "::/0");
+export const defaultRouting: readonly string[] = families.map(
+  (family) => `${defaultRoute(family)} via ${gatewayAddress(family)} dev ${serviceInterface}`,
+);
 export const serviceAddressOf = (family: Family, { address }: NodePlan): string =>
   serviceHost(family, Number(address.split(".").at(-1)));
 
@@ -68,7 +74,7 @@ async function enable(namespace: string, ...settings: string[]): Promise<void> {
 }
 
 /** Restores each link, port, route and fixed address, as a network manager would. It leaves floating addresses alone. */
-export async function repairServiceNetwork(lab: Lab): Promise<void> {
+export async function repairServiceNetwork(lab: Lab, routing = defaultRouting): Promise<void> {
   const configure = (device: string, addressOf: (family: Family) => string): string[] => [
     `link set ${device} up`,
     ...families.map(
@@ -93,7 +99,7 @@ export async function repairServiceNetwork(lab: Lab): Promise<void> {
       ...configure(serviceInterface, (family) => serviceAddressOf(family, node)),
       `route replace ${servicePrefix(4)} dev ${serviceInterface} proto kernel src ${serviceAddressOf(4, node)}`,
       `route replace ${servicePrefix(6)} dev ${serviceInterface} proto kernel metric 256`,
-      ...families.map((family) => `route replace default via ${gatewayAddress(family)} dev ${serviceInterface}`),
+      ...routing.map((route) => `route replace ${route}`),
     ]);
 }
 

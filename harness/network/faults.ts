@@ -3,6 +3,7 @@ import type { Lab } from "../../lab";
 import { run } from "../../lab/command";
 import { ipBatch } from "../../lab/network";
 import {
+  defaultRoute,
   families,
   routerNamespace,
   routerPort,
@@ -33,6 +34,8 @@ export const killPort = (lab: Lab, ...hosts: string[]): Promise<void> => onSwitc
 export interface NetworkFault {
   /** It is the same for the same part of each host. */
   readonly name: string;
+  /** Set for the loss of a route. */
+  readonly destination?: string;
   readonly cause: () => Promise<void>;
 }
 
@@ -50,7 +53,7 @@ export async function addressesOfHost(lab: Lab, host: string): Promise<string[]>
 /** Returns a fault for the cable, the port and the interface of a host, and for each route and address that it has now. */
 export async function faultsOfHost(lab: Lab, host: string, floating: readonly string[]): Promise<NetworkFault[]> {
   const command = (name: string, line: string): NetworkFault => ({ name, cause: () => ipOn(lab, host, line) });
-  const faults = [
+  const faults: NetworkFault[] = [
     { name: "the cable", cause: () => pullCable(lab, host) },
     { name: "the port", cause: () => killPort(lab, host) },
     command("the interface", `link set ${serviceInterface} down`),
@@ -75,10 +78,13 @@ export async function faultsOfHost(lab: Lab, host: string, floating: readonly st
       "dev",
       serviceInterface,
     )) {
-      const destination = dst !== "default" ? dst : family === 4 ? "0.0.0.0/0" : "::/0";
+      const destination = dst !== "default" ? dst : defaultRoute(family);
       // The kernel makes the link-local route only when an interface comes up, so a repair would not restore it.
       if (!dst.startsWith("fe80:"))
-        faults.push(command(`the route to ${destination}`, `route delete ${destination} dev ${serviceInterface}`));
+        faults.push({
+          ...command(`the route to ${destination}`, `route delete ${destination} dev ${serviceInterface}`),
+          destination,
+        });
     }
   return faults;
 }

@@ -31,7 +31,7 @@ def converse(replies, seconds):
         server.settimeout(60)
         commands = pool.submit(serve, server, replies)
         request = Request("127.0.0.1", server.getsockname()[1], "running", [], [], seconds, seconds, needs_mail=False)
-        problem = probe(request, "", [], Cache())
+        problem, _ = probe(request, "", [], Cache())
         return problem and problem.text, commands.result()
 
 

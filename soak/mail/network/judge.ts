@@ -5,7 +5,7 @@ import { longestGap } from "../../../harness/cluster/outage";
 import { readIp } from "../../../harness/network/faults";
 import { inNamespace, type Lab } from "../../../lab";
 import { capture } from "../../../lab/command";
-import { families, onServiceNetwork, serviceAddressOf, servicePrefix } from "../../../lab/serviceNetwork";
+import { families, onServiceNetwork, serviceAddressOf, servicePrefix, type Family } from "../../../lab/serviceNetwork";
 
 /** Returns the longest time in a period, in seconds, without a greeting. */
 export function longestWait(answers: readonly Answer[], fromMs: number, toMs: number): number {
@@ -15,19 +15,21 @@ export function longestWait(answers: readonly Answer[], fromMs: number, toMs: nu
 }
 
 /**
- * A node could serve if the client reaches its sshd at both of its fixed addresses. It also needs the routes to its own
+ * A node could serve a family if the client reaches its sshd at its fixed address. It needs the routes to both of its own
  * networks, without which IPaddr2 finds no interface. No fault of the service network costs a node its quorum.
  */
-export async function nodesThatCouldServe(lab: Lab): Promise<string[]> {
-  const found = lab.nodes.map(async (node) => {
+export async function familiesByNode(lab: Lab): Promise<Map<string, Family[]>> {
+  const found = lab.nodes.map(async (node): Promise<[string, Family[]]> => {
+    const reached: Family[] = [];
     for (const family of families) {
       const connect = ["timeout", "3", "bash", "-c", ': <>"/dev/tcp/$0/22"', serviceAddressOf(family, node)];
       const routes = await readIp(lab, node.name, `-${family}`, "route", "show", servicePrefix(family));
-      if (routes.length === 0 || (await capture(inNamespace(lab.namespace, connect))).code !== 0) return [];
+      if (routes.length === 0) return [node.name, []];
+      if ((await capture(inNamespace(lab.namespace, connect))).code === 0) reached.push(family);
     }
-    return [node.name];
+    return [node.name, reached];
   });
-  return (await Promise.all(found)).flat();
+  return new Map(await Promise.all(found));
 }
 
 /** One client for each address family. */
@@ -39,8 +41,11 @@ export class Clients {
     this.probers = families.map((family) => new Prober(onServiceNetwork(lab, family), timing));
   }
 
-  longestWait(fromMs: number, toMs = Date.now()): number {
-    return Math.max(...this.probers.map(({ answers }) => longestWait(answers, fromMs, toMs)));
+  /** Returns the longest wait of each client, the shortest first. */
+  longestWaits(fromMs: number): number[] {
+    return this.probers
+      .map(({ answers }) => longestWait(answers, fromMs, Date.now()))
+      .sort((one, other) => one - other);
   }
 
   /** Returns undefined unless both clients were served all the time, or one of them never. */

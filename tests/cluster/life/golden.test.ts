@@ -26,7 +26,14 @@ import {
 import { all } from "../../../harness/cluster/xml";
 import { ours } from "../../../harness/commands/command";
 import { underLoad } from "../../../harness/delivery/load";
-import { everywhere, freshLabForChecks, sh, waitForResults } from "../../../harness/postfix/stack";
+import {
+  addressLeaves,
+  everywhere,
+  freshLabForChecks,
+  hangPostfix,
+  sh,
+  waitForResults,
+} from "../../../harness/postfix/stack";
 import { goldens, resourcesOf, stateFor } from "./golden";
 import { newCredentials, type Credentials } from "./golden/credentials";
 import {
@@ -35,6 +42,7 @@ import {
   recordings,
   replaceConfiguration,
   restoreCluster,
+  restoreFiles,
   restoreFormedCluster,
   waitingMember,
   type Recording,
@@ -201,6 +209,25 @@ async function upgradeAgents(t: TestContext, recording: Recording) {
 
   await t.test("adopt recognizes the new agents", assertAdoptable);
   await t.test("after that, preview, up and refresh change nothing", () => assertNothingChanges(project, recording));
+  if (recording.name === recordings.at(-1))
+    await t.test("a failover works to a node with the released agents, and away from it", async () => {
+      const { files } = recording.cluster.nodes["node-02"]!;
+      await restoreFiles(
+        lab,
+        "node-02",
+        files.filter(({ path }) => path.startsWith("/usr/lib/ocf/")),
+      );
+      for (const [from, to] of [
+        ["node-01", "node-02"],
+        ["node-02", "node-03"],
+      ] as const) {
+        await sh(lab, from, `crm_attribute -N node-03 -n standby -v ${to !== "node-03"}; crm_resource --wait`);
+        await hangPostfix(lab, from);
+        assert.equal(await addressLeaves(lab, from), to);
+        await waitForResults(lab, { "node-01": "banned", [from]: "banned", [to]: "passed" });
+      }
+      succeeded(await project.up(["--refresh"]));
+    });
   await t.test("destroy removes everything", async () => {
     await assertDestroysEverything(project, recording);
     assert.deepEqual(await onEveryNode(lab, "find /usr/lib/ocf -path '*pulumi-pacemaker/*'"), everywhere(lab, ""));

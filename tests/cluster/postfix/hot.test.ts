@@ -9,6 +9,7 @@ import {
   configuration,
   eventually,
   failedWith,
+  hotUnits,
   makeProject,
   oneSuite,
   onEveryNode,
@@ -28,6 +29,7 @@ import {
   freshLabForChecks,
   installedFiles,
   masters,
+  otherNodes,
   program,
   reloadCounts,
   results,
@@ -36,6 +38,8 @@ import {
   unblockCheck,
   waitForResults,
 } from "../../../harness/postfix/stack";
+import { inMaintenance } from "../../../harness/intake/stack";
+import { checkLine } from "../../../harness/commands/command";
 
 const suite = oneSuite("trixie");
 
@@ -47,6 +51,7 @@ const stack = (main: object, relay = "first.example") =>
     standby: "hot",
     healthCheck,
     strandedMail: "leave",
+    listeningPorts: [25, 2525],
     postfix: {
       main: {
         mydestination: "$myhostname, lab.example, localhost",
@@ -56,6 +61,7 @@ const stack = (main: object, relay = "first.example") =>
         transport_maps: "$default_database_type:/etc/postfix/transport",
         ...main,
       },
+      master: { "2525/inet": "n - y - - smtpd" },
       maps: { transport: { content: `one.example smtp:[${relay}]\n` } },
       tls,
       trial: false,
@@ -185,6 +191,29 @@ test(`a hot standby with a Postfix configuration and a health check (${suite})`,
     await sh(lab, node, unblockCheck);
     await isHealthy();
     await eventually(`the address on ${node}`, async () => (await servesHot(lab)) === node || undefined, 60);
+  });
+
+  await t.test("a standby that listens only on the loopback address is banned", async () => {
+    const [node] = otherNodes(lab, await addressNode(lab));
+    const listenOn = (value: string) =>
+      inMaintenance(lab, () =>
+        sh(lab, node!, `postconf inet_interfaces=${value}; systemctl restart ${hotUnits[suite]}`),
+      );
+    await listenOn("loopback-only");
+    await waitForResults(lab, { ...everywhere(lab, "passed"), [node!]: "banned" });
+    await listenOn("all");
+    await isHealthy();
+  });
+
+  await t.test("a declared port that is closed is critical, and moves the address", async () => {
+    const node = await addressNode(lab);
+    await inMaintenance(lab, async () => {
+      await sh(lab, node, "cp /etc/postfix/master.cf /run; postconf -MX 2525/inet; postfix reload");
+      assert.match(await checkLine(lab), /^2 .* nothing listens on port 2525/);
+    });
+    await addressLeaves(lab, node);
+    await sh(lab, node, "cp -p /run/master.cf /etc/postfix; postfix reload");
+    await isHealthy();
   });
 
   await t.test("each message that is accepted around a network cut is in exactly one mailbox or queue", async (t) => {

@@ -11,7 +11,7 @@ import {
   succeeded,
 } from "../../../harness/cluster";
 import { checkLine, ours } from "../../../harness/commands/command";
-import { awaitIdle, ignoreHostLoad } from "../../../harness/intake/stack";
+import { awaitIdle, ignoreHostLoad, restore } from "../../../harness/intake/stack";
 import { Operations } from "../../../harness/life/operations";
 import { ipOn, killPort, pullCable } from "../../../harness/network/faults";
 import {
@@ -26,13 +26,17 @@ import {
 import {
   addressLeaves,
   addressNode,
+  checkLog,
   everywhere,
   freshLabForChecks,
+  hangPostfix,
   installedFiles,
+  masters,
   otherNodes,
   results,
   sh,
 } from "../../../harness/postfix/stack";
+import { startNode, stopNode, waitOnline } from "../../../lab";
 import {
   addServiceNetwork,
   families,
@@ -40,6 +44,8 @@ import {
   repairServiceNetwork,
   routerPort,
   serviceFloatingAddress,
+  unusedServiceAddress,
+  withPrefix,
 } from "../../../lab/serviceNetwork";
 
 const suite = oneSuite("bookworm");
@@ -132,6 +138,96 @@ test(`a service network (${suite})`, async (t) => {
       await repair();
       assert.equal(await whole(), next);
     });
+
+  const published = async (node: string, name: string, lifetime = "reboot") =>
+    (await sh(lab, node, `crm_attribute -q -l ${lifetime} -N ${node} -n ${name} -G -d none`)).trim();
+  const awaitReason = (node: string, reason: RegExp) =>
+    eventually(
+      `${reason} on ${node}`,
+      async () => reason.test(await published(node, "smtp_check_reason")) || undefined,
+      60,
+    );
+  const deadRoute = `198.18.3.0/24 via ${unusedServiceAddress(4)}`;
+
+  await t.test("a dead gateway and a lost route beside the default route are reported, and move nothing", async () => {
+    const node = await whole();
+    const operations = await Operations.watch(lab);
+    await ipOn(lab, node, `route add ${deadRoute}`);
+    await awaitReason(node, /^doubted: the gateway 198\.51\.100\.99 does not answer on eth1$/);
+    assert.match(await checkLine(lab), new RegExp(`^1 .* on ${node}, the gateway 198.51.100.99 does not answer`));
+
+    const gateway = `${withPrefix(4, unusedServiceAddress(4))} dev eth1`;
+    await ipOn(lab, routerPort, `address add ${gateway}`);
+    for (const other of otherNodes(lab, node)) await ipOn(lab, other, `route add ${deadRoute}`);
+    await ipOn(lab, node, `route delete ${deadRoute}`);
+    await awaitReason(node, /^doubted: eth1 lacks the route to 198\.18\.3\.0\/24$/);
+    assert.match(await checkLine(lab), new RegExp(`^1 .* on ${node}, the route to 198.18.3.0/24 is missing`));
+    for (const other of otherNodes(lab, node)) await ipOn(lab, other, `route delete ${deadRoute}`);
+    await ipOn(lab, routerPort, `address delete ${gateway}`);
+    await awaitReason(node, /^none$/);
+    assert.deepEqual(await stops(operations), []);
+  });
+
+  await t.test("a hung Postfix gives way to a standby that has a dead route, and serves only IPv4", async () => {
+    const node = await whole();
+    const standbys = otherNodes(lab, node);
+    for (const other of standbys) await ipOn(lab, other, `route add ${deadRoute}`, "route delete ::/0");
+    for (const other of standbys) await awaitNetworkFault(lab, other, "no-gateway");
+    await hangPostfix(lab, node);
+    await addressLeaves(lab, node);
+    assert.match(await banner(lab, 60), /^220 /);
+    for (const other of standbys) await ipOn(lab, other, `route delete ${deadRoute}`);
+    await repair();
+    await restore(lab, "cold");
+  });
+
+  await t.test("an address whose change waits for the grace period is not taken for lost", async () => {
+    const node = await whole();
+    const setIp = (ip: string) => `crm_resource -r smtp_ip6 -p ip -v ${ip}; crm_resource --wait`;
+    const before = (await checkLog(lab, node)).length;
+    await sh(lab, node, `bash -ec 'exec 3<>/dev/tcp/${lab.floatingAddress}/25; ${setIp("2001:db8:1::26")}'`);
+    await sh(lab, node, setIp(serviceFloatingAddress(6)));
+    assert.doesNotMatch((await checkLog(lab, node)).slice(before).join("\n"), /vanished/);
+    assert.equal(await whole(), node);
+  });
+
+  await t.test("a preferred node without its cable does not take the stack when it joins again", async () => {
+    const node = await whole();
+    const preferred = otherNodes(lab, node).at(-1)!;
+    await pullCable(lab, preferred);
+    await eventually("the ban", async () => (await results(lab))[preferred] === "banned" || undefined);
+    await sh(lab, node, `pcs constraint location add wish smtp-stack ${preferred} INFINITY`);
+    await eventually(
+      "the lasting ban",
+      async () => (await published(preferred, "smtp_check", "forever")) === "banned" || undefined,
+    );
+    const before = await masters(lab);
+    await sh(lab, preferred, "systemctl stop pacemaker corosync; systemctl start pacemaker");
+    await awaitReason(preferred, /^fails: eth1 has no carrier$/);
+    await awaitIdle(lab);
+    assert.deepEqual(await masters(lab), before);
+    await repair();
+    assert.equal(await addressLeaves(lab, node), preferred);
+    assert.equal(await published(preferred, "smtp_check", "forever"), "none");
+    await sh(lab, node, "pcs constraint delete wish");
+  });
+
+  await t.test("a node whose corosync has died stops announcing the address", async () => {
+    const node = await whole();
+    await sh(lab, node, "systemctl mask --runtime corosync; pkill -KILL -x corosync");
+    const hasWatcher = `read pid _ </run/resource-agents/smtp_check.watcher; readlink /proc/$pid/exe || :`;
+    try {
+      await eventually("the end of its watcher", async () => (await sh(lab, node, hasWatcher)) === "" || undefined, 60);
+      const mac = await macOf(lab, node);
+      await eventually("the router to learn", async () => (await routersEntry(lab, 4)) !== mac || undefined, 60);
+    } finally {
+      await stopNode(lab, node);
+      await startNode(lab, node);
+      await waitOnline(lab);
+      await repair();
+      await restore(lab, "cold");
+    }
+  });
 
   await t.test("a router that has missed the announcements learns the address", async () => {
     const mac = await macOf(lab, await addressNode(lab));

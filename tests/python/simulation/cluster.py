@@ -105,7 +105,7 @@ class Cluster:
         return found
 
     def breaks_sessions(self, state):
-        """Whether the address is about to leave a node without the grace period, although all its clients are served."""
+        """Whether the address is about to leave a node without the grace period, although all clients are served."""
         cib, holder, agents = state
         if holder is None or self.target(cib, holder) == holder or self.values[agents[holder]].is_blamed:
             return False

@@ -3,7 +3,7 @@
 from functools import lru_cache
 
 from pulumi_pacemaker.decision.facts import Fault
-from pulumi_pacemaker.decision.grades import PORT
+from pulumi_pacemaker.decision.grades import INTAKE, PORT
 from pulumi_pacemaker.network.attachment import Attachment
 
 CLIENTS = frozenset(
@@ -41,9 +41,9 @@ OF_NETWORK = frozenset([*ROUTES, "cable", "switch port", "dead VPN"])
 FOUND = [
     ("hang", Fault("no greeting")),
     ("hidden", Fault("no greeting")),
-    ("queue", Fault("full", causes=("queue",), is_in_queue=True, is_in_postfix=False)),
-    ("table", Fault("missing", causes=("table",), marks=("table",), is_in_postfix=False)),
-    ("unbuilt table", Fault("missing", causes=("unbuilt table",), is_in_postfix=False)),
+    ("queue", Fault("full", INTAKE, causes=("queue",), is_in_queue=True, is_in_postfix=False)),
+    ("table", Fault("missing", INTAKE, causes=("table",), marks=("table",), is_in_postfix=False)),
+    ("unbuilt table", Fault("missing", INTAKE, causes=("unbuilt table",), is_in_postfix=False)),
     ("submission", Fault("refused", PORT)),
 ]
 

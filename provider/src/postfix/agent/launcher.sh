@@ -76,11 +76,12 @@ is_banned() { [ "$(attribute "$node" "$resource" --query || lasting_ban --query)
 # Takes the endings of the names of the check's attributes.
 withdraw() { for ending; do attribute "$node" "$resource$ending" --delete; done; }
 
+# Takes an XPath.
+cib_has() { timeout 10 cibadmin --query --no-children --xpath "$1" >/dev/null 2>&1; }
+
 # Whether the check stops only because this node shuts down, or is in standby.
 will_return() {
-  timeout 10 cibadmin --query --no-children --xpath \
-    "//*[@uname='$node']//nvpair[(@name='shutdown' and @value!='0') or (@name='standby' and (@value='on' or @value='true'))]" \
-    >/dev/null 2>&1
+  cib_has "//*[@uname='$node']//nvpair[@name='shutdown' and @value!='0' or @name='standby' and (@value='on' or @value='true')]"
 }
 
 # Takes the exit code of the modules. `agentFaults` in model/healthCheck.ts has the values of the attribute.
@@ -98,6 +99,14 @@ report_fault() {
     is_banned || withdraw '' _grade _reason
   fi
   timeout 2 logger -p daemon.err -t "$resource" "the agent does not work: $fault (exit code $1)"
+}
+
+# Whether the task "grace" stops because the health check has banned this node for a failure. Clients then need not wait
+# for Python to find that out. decision/grades.py has the grades.
+is_failover() {
+  checks="//primitive[@provider='pulumi-pacemaker'][.//nvpair[@name='service' and @value='${OCF_RESKEY_service-}']]/@id"
+  ban="nvpair[@value='banned'][@name=$checks] and not(nvpair[contains(@name, '_grade') and @value < 4])"
+  [ "$task" = grace ] && cib_has "/cib/status/node_state[@uname='$node']/transient_attributes/instance_attributes[$ban]"
 }
 
 mark_started() { [ -e "$started" ] || { mkdir -p "$state" && true >"$started"; }; }
@@ -153,7 +162,7 @@ stop)
   if is_health_check; then
     [ "$(lasting_ban --query)" != banned ] || will_return || lasting_ban --delete
     withdraw '' _grade _reason _alerts _findings _network
-  else
+  elif ! is_failover; then
     run_modules
   fi
   [ -e "$working" ] || attribute "$node" "${resource}_broken" --delete

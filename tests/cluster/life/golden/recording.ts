@@ -111,6 +111,10 @@ export async function replaceConfiguration(lab: Lab, stored: string): Promise<vo
 
 async function restoreNode(lab: Lab, node: string, { files, disabledUnits }: RecordedNode): Promise<void> {
   await onNode(lab, node, "systemctl", "disable", "--now", ...disabledUnits);
+  await restoreFiles(lab, node, files);
+}
+
+export async function restoreFiles(lab: Lab, node: string, files: readonly RecordedFile[]): Promise<void> {
   // The files are sorted by path, so a table comes after its source.
   for (const { path, owner, mode, content, isBase64 } of files) {
     const write = content === undefined ? 'postmap "${1%.*}"' : `${isBase64 ? "base64 -d" : "cat"} >"$1"`;

@@ -11,7 +11,6 @@ from pulumi_pacemaker.check.probe import Problem, probe
 from pulumi_pacemaker.check.step import Stepper
 from pulumi_pacemaker.decision.evidence import Evidence
 from pulumi_pacemaker.decision.facts import Attempt, Fault
-from pulumi_pacemaker.decision.grades import PORT, POSTFIX
 from pulumi_pacemaker.intake.ports import is_open
 from pulumi_pacemaker.intake.visit import Request
 from pulumi_pacemaker.pacemaker import companions
@@ -61,7 +60,7 @@ class Attempts:
         declared = self.stepper.status.meta(self.stepper.check, "listening-ports")
         return list(map(int, re.findall(r"\d+", declared))) if role == "running" and self.is_group_complete else []
 
-    def make(self, role: str, evidence: Evidence) -> Attempt:
+    def make(self, role: str, evidence: Evidence, due: float) -> Attempt:
         began, request, declared = time.monotonic(), self.request(role), self.declared_ports(role)
         # An update may declare a port before Postfix gets it, so only a port that has been open can fail.
         opened = [one for one in declared if one in self.notes.facts.get("ports", []) or is_open(request.address, one)]
@@ -71,7 +70,7 @@ class Attempts:
         is_thorough = self.notes.is_due("thorough", THOROUGH_SECONDS if evidence.has_passed else 0)
         is_retry = evidence.fault is not None or evidence.misses > 0
         request = request._replace(ports=opened, is_thorough=is_thorough, is_retry=is_retry, is_quiet=not is_retry)
-        problem, doubts = probe(request, self.unit(), self.notes.visits, self.stepper.cache)
+        problem, doubts = probe(request, self.unit(), self.notes.visits, self.stepper.cache, due)
         doubts += [f"nothing listens on port {one}" for one in declared if one not in opened]
         if problem:
             syslog.syslog(syslog.LOG_WARNING, f"the check of {self.settings.service} failed: {problem.text}")
@@ -81,7 +80,7 @@ class Attempts:
         is_compared = request.role == "running" and self.may_be_shared(problem)
         return Fault(
             printable(problem.reason),
-            PORT if problem.is_partial else POSTFIX,
+            problem.grade,
             causes=("queue",) if problem.is_in_queue else tuple(map(comparison.digest_of_defect, problem.shareable)),
             marks=tuple(comparison.marks_of(problem.shareable, request, self.unit())) if is_compared else (),
             moves_along=problem.moves_along,

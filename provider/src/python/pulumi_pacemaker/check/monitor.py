@@ -64,10 +64,11 @@ class Monitor:
             role = self.stepper.facts.role
             if not role:
                 break
-            attempt = self.attempts.make(role, decision.memory.evidence)
+            due = started + (number - 1) * self.settings.timeout
+            attempt = self.attempts.make(role, decision.memory.evidence, due)
             if attempt.fault and role == "running" and number <= self.settings.failures:
                 # A refused connection fails at once. The attempts must not all fall into one short restart.
-                time.sleep(max(0.0, started + number * self.settings.timeout - time.monotonic()))
+                time.sleep(max(0.0, due + self.settings.timeout - time.monotonic()))
             decision = self.hand_over(attempt, role)
             while decision.is_waiting and not decision.needs_attempt:
                 self.publish_findings(is_lazy=True)
@@ -92,7 +93,11 @@ class Monitor:
         facts, name = self.stepper.facts, comparison.attribute_of(self.check)
         is_asked = any(one.runs_postfix and one.verdict in ("failing", "failed") for one in facts.peers)
         published = self.stepper.status.attributes(self.node).get(name, "")
-        findings = published if is_lazy and published else self.attempts.findings() if is_asked else ""
+        # A write would interrupt the transition that moves the address.
+        is_moving = not facts.holder or any(one.name == facts.holder and one.verdict == "banned" for one in facts.peers)
+        if published and (is_lazy or (is_moving and not is_asked)):
+            return
+        findings = self.attempts.findings() if is_asked else ""
         if findings != published:
             cluster.publish(name, self.node, findings)
 

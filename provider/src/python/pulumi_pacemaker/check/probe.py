@@ -1,5 +1,6 @@
 """Runs the intake test for the health check, and reduces its result to what the agent decides by."""
 
+import math
 import subprocess
 import syslog
 import time
@@ -7,6 +8,7 @@ from typing import List, NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.base.bounded import HUNG
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.decision.grades import GREETING, INTAKE, PORT
 from pulumi_pacemaker.intake.intake import Examination
 from pulumi_pacemaker.intake.parts import Defect
 from pulumi_pacemaker.intake.plan import Plan, is_below, make_plan, plan_of_port
@@ -38,8 +40,7 @@ class Problem(NamedTuple):
     shareable: List[Defect] = []
     # Whether the queue cannot take a message, which no start of Postfix changes.
     is_in_queue: bool = False
-    # Whether the dialogue at the check's own port has passed.
-    is_partial: bool = False
+    grade: int = GREETING
 
 
 def plan_for(request: Request, unit: str, cache: Cache) -> Optional[Plan]:
@@ -70,6 +71,7 @@ def problem_of(result: Result, request: Request, unit: str) -> Optional[Problem]
     queue = [one for one in defects if one.part == "queue"]
     # A server whose socket is in a frozen queue is not to blame.
     units = [] if queue else [one.unit for one in defects if one.unit and one.problem in (HUNG, "closed")]
+    greets = request.needs_mail and not symptoms and SPINNING_MASTER not in defects
     return Problem(
         "; ".join([*(one.text for one in defects), *symptoms]),
         "; ".join([*map(reason_of, defects), *symptoms]),
@@ -78,13 +80,15 @@ def problem_of(result: Result, request: Request, unit: str) -> Optional[Problem]
         any(one.problem == "full" and is_below(one.name, request.mounts) for one in queue),
         [] if queue else [one for one in defects if one.problem != "dialogue"],
         bool(queue),
-        not queue and result["port"] != request.port,
+        PORT if not queue and result["port"] != request.port else INTAKE if greets else GREETING,
     )
 
 
-def probe(request: Request, unit: str, visits: List[float], cache: Cache) -> Tuple[Optional[Problem], List[str]]:
-    """Also returns the doubts."""
-    began = time.monotonic()
+def probe(
+    request: Request, unit: str, visits: List[float], cache: Cache, due: float = math.inf
+) -> Tuple[Optional[Problem], List[str]]:
+    """Also returns the doubts. A test that begins a little after it was `due` still ends on time."""
+    began = max(min(due, time.monotonic()), time.monotonic() - request.accept_seconds / 4)
     plan = plan_for(request, unit, cache)
     if request.role == "stopped" and not (plan and plan.services):
         return None, ["Postfix has no SMTP service at the address"] if plan else []

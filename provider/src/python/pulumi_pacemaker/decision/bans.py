@@ -4,7 +4,7 @@ from typing import List, NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.decision.evidence import Evidence
 from pulumi_pacemaker.decision.facts import Fault, Node
-from pulumi_pacemaker.decision.grades import LOST, PORT, POSTFIX, SOUND, combined, fails
+from pulumi_pacemaker.decision.grades import INTAKE, LOST, PORT, SOUND, combined, fails
 from pulumi_pacemaker.decision.reach import has_link_fault
 from pulumi_pacemaker.decision.situation import Situation
 
@@ -165,8 +165,9 @@ def steps_back(situation: Situation, better: List[Node]) -> bool:
 def keeps_ban(situation: Situation, grade: int, is_held: bool) -> bool:
     if is_needed(situation, grade):
         return False
-    if is_held:
-        return situation.could_serve(situation.open_nodes(max(PORT, grade + (grade < POSTFIX))))
+    # A move that is under way is turned round only if no other node is as good.
+    if is_held or situation.facts.has_address():
+        return situation.could_serve(situation.open_nodes(max(PORT, grade + (grade < INTAKE))))
     better = situation.open_nodes(grade)
     return situation.could_serve(better) if fails(grade) else steps_back(situation, better)
 

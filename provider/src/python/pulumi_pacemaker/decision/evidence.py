@@ -3,7 +3,7 @@
 from typing import NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.decision.facts import Attempt, Facts, Fault
-from pulumi_pacemaker.decision.grades import DOUBTED, LOST, POSTFIX, Standing
+from pulumi_pacemaker.decision.grades import DOUBTED, INTAKE, LOST, Standing
 
 FIRST_RETRY_SECONDS = 600
 # How long the check must pass on a node before its earlier retries are forgotten.
@@ -65,7 +65,7 @@ def after_inspection(evidence: Evidence, attempt: Attempt) -> Evidence:
     if evidence.is_reproduced and not is_reproduced:
         evidence = evidence.without_fault()
     reason = found.reason if found else attempt.doubt
-    inferred = Standing(POSTFIX if found and found.is_in_queue else DOUBTED, reason) if reason else Standing()
+    inferred = Standing(INTAKE if found and found.is_in_queue else DOUBTED, reason) if reason else Standing()
     return evidence._replace(inferred=inferred, is_reproduced=is_reproduced)
 
 

@@ -2,7 +2,7 @@
 
 from typing import Callable, FrozenSet, NamedTuple, Optional, Tuple
 
-from pulumi_pacemaker.decision.grades import POSTFIX
+from pulumi_pacemaker.decision.grades import GREETING
 from pulumi_pacemaker.network.attachment import Report
 
 
@@ -45,7 +45,7 @@ class Node(NamedTuple):
 
 class Fault(NamedTuple):
     reason: str
-    grade: int = POSTFIX
+    grade: int = GREETING
     # The digests of the parts that have failed.
     causes: Tuple[str, ...] = ()
     # A node whose findings have one of these digests would fail too.

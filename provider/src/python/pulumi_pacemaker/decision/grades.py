@@ -15,12 +15,16 @@ LOST = 2
 OUTDATED = 3
 
 # The grades of a node that fails, by the clients that it does not serve: those of one port, of one address,
-# behind the gateway, and all. A node without a link comes last, because no new start of Postfix can help there.
+# behind the gateway, and all.
 PORT = 4
 ADDRESS = 8
 REMOTE = 16
-POSTFIX = 32
-LINK = 64
+INTAKE = 32
+# Postfix does not even greet. It gives way to one that refuses mail, as it would without acceptsMail, because the
+# restart that comes with the move may end a hang.
+GREETING = 64
+# No new start of Postfix can help on a node without a link.
+LINK = 128
 
 
 class Standing(NamedTuple):
@@ -35,12 +39,12 @@ def fails(grade: int) -> bool:
 def combined(*grades: int) -> int:
     """A doubt does not make a failure worse. A failed port does, unless no client is served anyway."""
     worst = max(grades)
-    return worst | PORT if worst < POSTFIX and any(one & PORT for one in grades) else worst
+    return worst | PORT if worst < INTAKE and any(one & PORT for one in grades) else worst
 
 
 def implied_by(verdict: str) -> int:
     """The grade of a node that publishes none. This keeps a failover to one write, and fits release 0.4.0 too."""
-    return {"banned": POSTFIX, "failed": POSTFIX, "suspected": DOUBTED}.get(verdict, SOUND)
+    return {"banned": GREETING, "failed": GREETING, "suspected": DOUBTED}.get(verdict, SOUND)
 
 
 def read_grade(attribute: str) -> Optional[int]:
