@@ -10,6 +10,7 @@ export const parts = [
   "intake",
   "moves",
   "keepalived",
+  "hang",
   "smtp",
   "cost",
   "scale",
@@ -57,7 +58,8 @@ results.svg and the tables of docs/measurements.md.
                      requires         a planned failover with and without required services, cold and hot
                      intake           a full queue and a hung policy server, beside a hung Postfix (slow)
                      moves            a planned move, a kill, a hang and a power cut, without and with gracePeriod (slow)
-                     keepalived       the same faults in hot standby, with default and fast values, beside keepalived (slow)
+                     keepalived       moves, crashes and dead links, with default and fast values, beside keepalived (slow)
+                     hang             the same for a hung Postfix
                      smtp             up and destroy of an SmtpStack, beside pcs and Ansible
                      cost             processor time, up and state of the README's program, beside only an address
                      scale            many addresses (slow)

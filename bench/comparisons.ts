@@ -10,6 +10,8 @@ import { shown, type Benchmark, type Figures } from "./measure";
 import { measurePlainFault, plainFaults } from "./moves";
 import { BenchProject } from "./project";
 import { program } from "./scale";
+import { onServiceNetwork } from "../lab/serviceNetwork";
+import { idle, measureReadme, readmeMeasures } from "./readmeStack";
 
 const versions = ["before", "now"] as const;
 type Version = (typeof versions)[number];
@@ -20,6 +22,8 @@ type Modules = Readonly<Record<Version, string>>;
 interface Comparison {
   /** The figures that are measured with each version. */
   readonly names: readonly string[];
+  /** Default: seconds. */
+  readonly unitOf?: (name: string) => string;
   /** Returns the benchmarks of one round. */
   readonly prepare: (lab: Lab, modules: Modules, cleanUp: (() => void)[]) => Promise<Benchmark[]>;
 }
@@ -56,11 +60,12 @@ function outageComparison<Fault extends string>(
   faults: readonly Fault[],
   nameOf: (standby: Standby, fault: Fault) => string,
   measure: (lab: Lab, stack: LabStack, standby: Standby, fault: Fault) => Promise<number>,
-  prepareLab?: (lab: Lab) => Promise<void>,
+  { prepareLab, hasServiceNetwork }: { prepareLab?: (lab: Lab) => Promise<void>; hasServiceNetwork?: boolean } = {},
 ): Comparison {
-  const prepare: Comparison["prepare"] = async (lab, modules, cleanUp) => {
+  const prepare: Comparison["prepare"] = async (machines, modules, cleanUp) => {
+    const lab = hasServiceNetwork ? onServiceNetwork(machines) : machines;
     await prepareLab?.(lab);
-    const stack = new LabStack(lab, await BenchProject.make(lab, "", cleanUp, {}, modules.before));
+    const stack = new LabStack(lab, await BenchProject.make(lab, "", cleanUp, {}, modules.before), hasServiceNetwork);
     return intakeStandbys.flatMap((standby) =>
       versions.flatMap((version): Benchmark[] => [
         {
@@ -83,8 +88,14 @@ function outageComparison<Fault extends string>(
 
 export const comparisons = {
   speed: { names: jobs.map(({ name }) => name), prepare: prepareSpeed },
-  intake: outageComparison(intakeFaults, intakeFigure, measureOutage, prepareForIntake),
+  intake: outageComparison(intakeFaults, intakeFigure, measureOutage, { prepareLab: prepareForIntake }),
   moves: outageComparison(Object.keys(plainFaults), (standby, fault) => `${standby}, ${fault}`, measurePlainFault),
+  readme: {
+    ...outageComparison(readmeMeasures, (standby, measure) => `${standby}, ${measure}`, measureReadme, {
+      hasServiceNetwork: true,
+    }),
+    unitOf: (name) => (name.endsWith(idle) ? "ms a second" : "s"),
+  },
 } satisfies Record<string, Comparison>;
 
 export interface CompareOptions {
@@ -99,6 +110,7 @@ Measures COMMIT and the working tree in turns on one lab, in 5 rounds by default
 
   --only speed    an up of an SmtpStack, and a preview of 300 addresses (default)
   --only moves    the outages of a planned move, a kill and a hang, cold and hot (slow)
+  --only readme   the same for the README's whole program, with a pulled cable, a dead port and its idle cost (slow)
   --only intake   the six outages of the part "intake" of npm run bench (slow)`;
 
 /** Returns undefined if the arguments are not valid. */
@@ -115,11 +127,13 @@ export function parseCompareArguments(args: string[]): CompareOptions | undefine
 
 /** Returns a line for each figure that both versions have in every round. */
 export function formatComparison({ commit, rounds, part }: CompareOptions, figures: Figures): string[] {
-  return comparisons[part].names.flatMap((name) => {
+  const { names, unitOf }: Comparison = comparisons[part];
+  return names.flatMap((name) => {
+    const unit = unitOf?.(name) ?? "s";
     const [before, now] = [figureOf(name, "before"), figureOf(name, "now")];
     if ([before, now].some((figure) => figures.values.get(figure)?.length !== rounds)) return [];
     return (
-      `${name}: ${shown(figures.median(before)!)} s at ${commit}, ${shown(figures.median(now)!)} s now, ` +
+      `${name}: ${shown(figures.median(before)!)} ${unit} at ${commit}, ${shown(figures.median(now)!)} ${unit} now, ` +
       `median of the ${rounds} rounds' ratios ${shown(figures.ratio([now], [before])!)}`
     );
   });

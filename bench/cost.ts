@@ -25,7 +25,7 @@ const inputs = {
 };
 
 /** Returns the mean of the nodes. */
-async function idleMsPerSecond(lab: Lab): Promise<number> {
+export async function idleMsPerSecond(lab: Lab): Promise<number> {
   const usedMs = (): number =>
     Number(/usage_usec (\d+)/.exec(readFileSync(join(unifiedCgroup(lab.name), "cpu.stat"), "utf8"))![1]) / 1000;
   await awaitIdle(lab);

@@ -13,6 +13,7 @@ import {
   type Stack,
 } from "./outages";
 import { BenchProject } from "./project";
+import { addServiceNetwork } from "../lab/serviceNetwork";
 
 interface Setup {
   readonly stack: Stack;
@@ -95,6 +96,7 @@ export class LabStack {
   constructor(
     private readonly lab: Lab,
     private readonly project: BenchProject,
+    private readonly hasServiceNetwork = false,
   ) {}
 
   async with<Result>(inputs: object, work: () => Promise<Result>): Promise<Result> {
@@ -103,6 +105,7 @@ export class LabStack {
     this.program = undefined;
     if (before === undefined) {
       await labReset(this.lab);
+      if (this.hasServiceNetwork) await addServiceNetwork(this.lab);
       this.project.forget();
     }
     if (before !== wanted) {

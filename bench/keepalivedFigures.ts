@@ -1,4 +1,4 @@
-/** The names of the figures of the part "keepalived". */
+/** The names of the figures of the parts "keepalived" and "hang". */
 
 export const contenderNames = [
   "our cold standby",
@@ -7,7 +7,9 @@ export const contenderNames = [
   "our fast values",
   "fast keepalived",
 ] as const;
-export type ContenderName = (typeof contenderNames)[number];
+/** Our hot standby with the times of keepalived's script. Only its hang is measured. */
+export const likeKeepalived = "our check with keepalived's times";
+export type ContenderName = (typeof contenderNames)[number] | typeof likeKeepalived;
 
 export const takeoverOutages = [
   "planned move",

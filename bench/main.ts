@@ -42,7 +42,7 @@ interface Bench {
 }
 
 /** These parts bring up their own labs, or need none. */
-const separateParts = ["clusters", "formation", "keepalived", "replication", "size"] as const;
+const separateParts = ["clusters", "formation", "keepalived", "hang", "replication", "size"] as const;
 type SharedPart = Exclude<Part, (typeof separateParts)[number]>;
 const isShared = (part: Part): part is SharedPart => !separateParts.some((separate) => separate === part);
 
@@ -122,8 +122,9 @@ async function measure(options: BenchOptions, cleanUp: (() => void)[]): Promise<
     await part("clusters", () => measureClusters(suite, clusters, rounds, figures, cleanUp, say));
   if (options.only.includes("formation"))
     await part("formation", () => runInterleaved(formationBenchmarks(suite, cleanUp), rounds, figures, say));
-  if (options.only.includes("keepalived"))
-    await part("keepalived", () => measureKeepalived(options, figures, cleanUp, say));
+  for (const wanted of ["keepalived", "hang"] as const)
+    if (options.only.includes(wanted))
+      await part(wanted, () => measureKeepalived(wanted, options, figures, cleanUp, say));
   if (options.only.includes("replication"))
     await part("replication", () => measureReplication(options, figures, say), options.drillRounds);
   print(figures);

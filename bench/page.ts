@@ -10,6 +10,7 @@ import { costRatios, ratios, replicationRatios, type Derived } from "./ratios";
 import { deadNodes, replicationFigure } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
 import { table } from "../harness/figures/table";
+import { likeKeepalived, takeoverFigure } from "./keepalivedFigures";
 
 export const pageFile = join(__dirname, "../docs/measurements.md");
 
@@ -36,11 +37,17 @@ function tablesOf(figures: Figures): Record<string, string> {
   return {
     requires: requiresTable(figures),
     keepalived: measuredTable(keepalivedHead, keepalivedRows(figures)),
+    hang: hangTable(figures),
     replication: replicationTable(figures),
     smtp: smtpTables(figures),
     cost: costTable(figures),
     runs: runsTables(figures),
   };
+}
+
+function hangTable(figures: Figures): string {
+  const row: Row = ["Postfix hangs", takeoverFigure(likeKeepalived, "Postfix hangs")];
+  return mediansTable(figures, ["seconds", likeKeepalived], [row]);
 }
 
 function requiresTable(figures: Figures): string {

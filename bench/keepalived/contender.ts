@@ -15,6 +15,9 @@ const killPostfix = `pkill -KILL -g "$(pgrep -x master)"`;
 
 type Measured = Partial<Record<TakeoverMeasure, number>>;
 
+/** A hang has a part of its own, because it depends on the health check alone. */
+export type TakeoverPart = "keepalived" | "hang";
+
 export interface PowerCut {
   readonly measure: TakeoverMeasure;
   /** Places the address, calls `cut` with the node that is to lose its power, and returns that result. */
@@ -44,20 +47,20 @@ export interface Contender {
 }
 
 /** The faults of the rounds are spread evenly over the pause between two checks, or between two heartbeats. */
-export function contenderBenchmark(lab: Lab, contender: Contender, rounds: number): Benchmark {
+export function contenderBenchmark(lab: Lab, contender: Contender, rounds: number, part: TakeoverPart): Benchmark {
   let round = 0;
   return {
     name: contender.name,
     async run() {
       const phase = (round + 0.5) / rounds;
       round += 1;
-      const entries = Object.entries(await measureRound(lab, contender, phase)) as [TakeoverMeasure, number][];
+      const entries = Object.entries(await measureRound(lab, contender, phase, part)) as [TakeoverMeasure, number][];
       return Object.fromEntries(entries.map(([measure, value]) => [takeoverFigure(contender.name, measure), value]));
     },
   };
 }
 
-async function measureRound(lab: Lab, contender: Contender, phase: number): Promise<Measured> {
+async function measureRound(lab: Lab, contender: Contender, phase: number, part: TakeoverPart): Promise<Measured> {
   const untilAddressLeaves = (node: string, script: string): Promise<string> =>
     sh(lab, node, `${script}; while [ -n "$(ip -o address show to ${lab.floatingAddress})" ]; do sleep 0.1; done`);
   const move = (node: string): Promise<string> => untilAddressLeaves(node, contender.handOver(node));
@@ -93,13 +96,13 @@ async function measureRound(lab: Lab, contender: Contender, phase: number): Prom
   const onActiveNode = async <Result>(work: (node: string) => Promise<Result>): Promise<Result> =>
     work(await contender.restore());
 
+  if (part === "hang") return { "Postfix hangs": await postfixFault(hungPostfix.apply) };
   const loaded = await onActiveNode((node) => underLoad(lab, { recipient }, () => move(node)));
   const measured: Measured = {
     "move under load, errors": loaded.refused + loaded.broken,
     "move under load, longest wait": loaded.longestWaitSeconds,
     "planned move": await onActiveNode((node) => outageSeconds(lab, () => move(node))),
     "Postfix killed": await postfixFault(killPostfix, contender.restartsInPlace),
-    "Postfix hangs": await postfixFault(hungPostfix.apply),
     "pulled cable": await networkFault(pullCable),
     "dead port": await networkFault(killPort),
   };

@@ -5,14 +5,16 @@ import type { Lab, Log } from "../../lab";
 import { addServiceNetwork } from "../../lab/serviceNetwork";
 import type { BenchOptions } from "../arguments";
 import { onNewMachines } from "../formation";
+import { likeKeepalived } from "../keepalivedFigures";
 import { runInterleaved, type Figures } from "../measure";
 import { BenchProject } from "../project";
-import { contenderBenchmark, type Contender } from "./contender";
+import { contenderBenchmark, type Contender, type TakeoverPart } from "./contender";
 import { ourContender } from "./ours";
 import { installKeepalived, keepalivedContender } from "./vrrp";
 
 /** Returns what could not be measured, and why. */
 export async function measureKeepalived(
+  part: TakeoverPart,
   { suite, rounds }: BenchOptions,
   figures: Figures,
   cleanUp: (() => void)[],
@@ -22,7 +24,9 @@ export async function measureKeepalived(
   const measure = async (lab: Lab, contender: Contender): Promise<void> => {
     const relay = await startRelay(lab);
     try {
-      failures.push(...(await runInterleaved([contenderBenchmark(lab, contender, rounds)], rounds, figures, say)));
+      failures.push(
+        ...(await runInterleaved([contenderBenchmark(lab, contender, rounds, part)], rounds, figures, say)),
+      );
     } finally {
       await relay.stop();
     }
@@ -30,7 +34,8 @@ export async function measureKeepalived(
   await onNewMachines(suite, async (machines) => {
     const lab = await addServiceNetwork(machines);
     const project = await BenchProject.make(lab, "", cleanUp, {}, snapshotModules());
-    for (const name of ["our fast values", "our defaults", "our cold standby"] as const)
+    const further = part === "hang" ? ([likeKeepalived] as const) : [];
+    for (const name of ["our fast values", ...further, "our defaults", "our cold standby"] as const)
       await measure(lab, await ourContender(lab, project, name));
   });
   await onNewMachines(suite, async (machines) => {

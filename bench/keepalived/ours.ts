@@ -10,7 +10,7 @@ import type { Standby } from "../../harness/postfix/standby";
 import { waitOnline, type Lab } from "../../lab";
 import { healthCheckDefaults } from "../../provider/src/model/healthCheck";
 import { awaitEndOfCheck } from "../intake";
-import type { ContenderName } from "../keepalivedFigures";
+import { likeKeepalived, type ContenderName } from "../keepalivedFigures";
 import type { BenchProject } from "../project";
 import type { Contender, PowerCut } from "./contender";
 
@@ -21,9 +21,13 @@ const undisturbedMs = 3000;
 export async function ourContender(lab: Lab, project: BenchProject, name: ContenderName): Promise<Contender> {
   const isFast = name === "our fast values";
   const standby = name === "our cold standby" ? "cold" : "hot";
-  project.change(takeoverProgram(isFast, standby), {});
+  const times = name === likeKeepalived ? { interval: "2s", timeout: "2s", failures: 2 } : undefined;
+  project.change(takeoverProgram(isFast, standby, times), {});
   await project.run("up");
-  const checkSeconds = parseInt((isFast ? fastTakeover.stack.healthCheck : healthCheckDefaults).interval, 10);
+  const checkSeconds = parseInt(
+    (isFast ? fastTakeover.stack.healthCheck : (times ?? healthCheckDefaults)).interval,
+    10,
+  );
   return {
     name,
     restartsInPlace: standby === "cold",

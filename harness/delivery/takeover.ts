@@ -5,12 +5,17 @@ import type { Lab } from "../../lab";
 import { addServiceNetwork } from "../../lab/serviceNetwork";
 import { freshMachines, makeProject, oneSuite, onEveryNode, succeeded } from "../cluster";
 import { everywhere, waitForResults } from "../postfix/stack";
-import { deliveryInputs } from "./stack";
+import { deliveryInputs, readmeInputs } from "./stack";
 
 /** The program for machines that form no cluster yet. */
-export function takeoverProgram(isFast: boolean, standby: "cold" | "hot" = "hot"): string {
+export function takeoverProgram(isFast: boolean, standby: "cold" | "hot" = "hot", times?: object): string {
   const fast = isFast ? fastTakeover : undefined;
-  const stack = { ...deliveryInputs(standby), ...fast?.stack, strandedMail: "leave" };
+  const stack = {
+    ...deliveryInputs(standby),
+    healthCheck: { ...readmeInputs.healthCheck, ...times },
+    ...fast?.stack,
+    strandedMail: "leave",
+  };
   const properties = { "stonith-enabled": false, ...fast?.properties };
   return `
 const cluster = new pacemaker.Cluster("mail", { connection, ...${JSON.stringify(fast?.cluster ?? {})} });

@@ -14,6 +14,7 @@ export const STANDARD_CLUSTER_TESTS: readonly string[] = [
   "postfix/delivery", // a planned move under load, mail on a passive node, and the health check with a hung Postfix
   "text/fidelity", // free text arrives as it is written, on Debian 12 and 13
   "config/constraintChanges", // constraints are replaced and deleted without a forbidden start
+  "config/simulatedScheduler", // the simulation of the health check places the address as Pacemaker does
   "formation/life", // a Cluster is formed, serves mail, and is destroyed
   "commands/everyCommand", // each command of the command line
   "life/engine", // a killed run

@@ -60,6 +60,17 @@ test("a silent gateway of another route than the default is a warning", async ()
   );
 });
 
+test("a node does not lack a route whose gateway is dead", async () => {
+  const routes = ["10.0.0.0/8"];
+  assert.doesNotMatch(
+    await check({
+      "node-01": site(false, "no-gateway", { routes }),
+      "node-02": site(true, "no-route", { lost: routes }),
+    }),
+    /is missing/,
+  );
+});
+
 test("an interface is no loopback because its name begins like one", () => {
   assert.deepEqual(["lom1", "local0", "lo", "lo:1", "lo0", "dummy0"].filter(isUnannounced), [
     "lo",

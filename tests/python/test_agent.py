@@ -7,6 +7,7 @@ from unittest.mock import Mock
 from pulumi_pacemaker import agent
 from pulumi_pacemaker.check.brief import Brief
 from pulumi_pacemaker.check.watching import Watching
+from pulumi_pacemaker.decision.facts import Settings
 from pulumi_pacemaker.network.attachment import Scope
 from pulumi_pacemaker.pacemaker import background
 
@@ -28,10 +29,11 @@ def test_the_watcher_is_replaced_with_the_interpreter(monkeypatch, tmp_path):
     monkeypatch.setattr(background, "kill", Mock())
     monkeypatch.setenv("HA_RSCTMP", str(tmp_path))
     monkeypatch.setenv("OCF_RESKEY_CRM_meta_timeout", "60000")
-    brief = Brief(Scope({}, [], []), {}, {}, [], [], True)
+    brief = Brief(Scope({}, [], []), {}, {}, [], [], True, False)
+    settings = Settings("mx", "ip", 5, 3, 3, True, True)
     for _ in range(2):
-        Watching("check").keep_up(brief, 5)
+        Watching("check", settings).keep_up(brief)
     assert spawn.call_count == 1
     python.write_text("upgraded")
-    Watching("check").keep_up(brief, 5)
+    Watching("check", settings).keep_up(brief)
     assert spawn.call_count == 2

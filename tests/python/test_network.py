@@ -1,13 +1,13 @@
-"""Tests the decisions of the network's sensor and bans on a simulated network."""
+"""Tests the network's sensor, and the grades of its reports, on a simulated network."""
 
-import os
-import tempfile
 import unittest
-from types import SimpleNamespace
-from typing import Any, Dict, Iterable, List, Set
+from typing import Any, List, Set
 from unittest.mock import patch
 
-from pulumi_pacemaker.check import bans
+import pytest
+
+from pulumi_pacemaker.decision.grades import DOUBTED, LINK, LOST, REMOTE
+from pulumi_pacemaker.decision.reach import grade_network
 from pulumi_pacemaker.network import attachment, kernel, sensor
 from pulumi_pacemaker.network.attachment import Attachment
 from pulumi_pacemaker.network.kernel import Route
@@ -17,6 +17,11 @@ SUBNET = Route("198.51.100.0/24", "eth1", "", OWN)
 DEFAULT = Route("0.0.0.0/0", "eth1", GATEWAY, "")
 FLAT_PEER = Attachment("", "eth1", PEER, SUBNET.destination)
 ROUTED_PEER = FLAT_PEER._replace(gateways=[GATEWAY], routes=[DEFAULT.destination])
+SECOND = "198.51.100.2"
+BRANCH = Route("10.1.0.0/16", "eth1", SECOND, "")
+VIAS = {DEFAULT.destination: [GATEWAY], BRANCH.destination: [SECOND]}
+BRANCH_PEER = FLAT_PEER._replace(gateways=[GATEWAY, SECOND], routes=list(VIAS), vias=VIAS)
+ACTIVE = {OWN: 24, ADDRESS: 24}
 
 
 class SensorTest(unittest.TestCase):
@@ -88,73 +93,55 @@ class SensorTest(unittest.TestCase):
         self.assertEqual(self.fault([SUBNET], FLAT_PEER._replace(fault="no-carrier")), "")
         self.assertEqual(self.fault([SUBNET, DEFAULT], ROUTED_PEER, mac=b""), "")
 
+    def grade(self, peer):
+        return grade_network(self.sensor.report(), [{ADDRESS: peer}]).grade
 
-class BansTest(unittest.TestCase):
-    def setUp(self) -> None:
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.addCleanup(patch.stopall)
-        patch.dict(
-            os.environ,
-            HA_RSCTMP=folder.name,
-            OCF_RESKEY_CRM_meta_on_node="a",
-            OCF_RESKEY_address="ip",
-            OCF_RESKEY_service="mx",
-        ).start()
-        self.now, self.can_serve = 1000.0, True
-        self.results: Dict[str, str] = {}
-        patch(
-            "pulumi_pacemaker.pacemaker.cluster.publish",
-            lambda _, node, result: self.results.update({node: result or ""}),
-        ).start()
-        patch("pulumi_pacemaker.pacemaker.cluster.would_serve", lambda *_: self.can_serve).start()
-        patch("time.monotonic", lambda: self.now).start()
-        patch("syslog.syslog").start()
-        self.bans = bans.Bans("check", 1)
+    def test_the_default_route_does_not_hide_the_loss_of_a_route_through_another_gateway(self):
+        self.alive.add(SECOND)
+        self.assertEqual(self.fault([SUBNET, DEFAULT, BRANCH], BRANCH_PEER, addresses=ACTIVE), "")
+        self.assertEqual(self.fault([SUBNET, DEFAULT], BRANCH_PEER, addresses=ACTIVE), "no-route")
+        self.assertEqual(self.grade(BRANCH_PEER), LOST)
 
-    def banned_seconds(self, seconds: int, own: str, other: str, reporting: Iterable[str] = "b") -> int:
-        count = 0
-        for _ in range(seconds):
-            self.now += 1
-            status: Any = SimpleNamespace(
-                online={"a", "b"}, nodes={"a", "b"}, results=dict(self.results), read=self.now
-            )
-            others = {node: {ADDRESS: Attachment(other)} for node in reporting}
-            self.bans.review(status, {ADDRESS: Attachment(own)}, others, self.now)
-            count += self.results.get("a") == "banned"
-        return count
+    def test_a_route_that_another_node_has_got_is_no_loss_for_the_active_node(self):
+        self.fault([SUBNET, DEFAULT], BRANCH_PEER, addresses=ACTIVE)
+        self.assertEqual(self.grade(BRANCH_PEER), DOUBTED)
 
-    def test_the_ban_outlasts_the_fault(self) -> None:
-        self.assertEqual(self.banned_seconds(10, "no-carrier", ""), 8)
-        self.assertEqual(self.banned_seconds(100, "", ""), 9)
+    def test_a_route_whose_gateway_has_never_answered_is_not_missed(self):
+        self.assertEqual(self.fault([SUBNET, DEFAULT], BRANCH_PEER._replace(unheard=[SECOND])), "")
 
-    def test_a_shared_fault_bans_nothing_although_the_nodes_notice_it_in_turn(self) -> None:
-        steps = [(2, "silent", ""), (30, "silent", "silent"), (3, "silent", ""), (30, "", "")]
-        self.assertEqual([self.banned_seconds(*step) for step in steps], [0, 0, 0, 0])
+    def test_a_second_gateway_does_not_hide_the_death_of_the_default_one(self):
+        self.alive = {SECOND}
+        self.assertEqual(self.fault([SUBNET, DEFAULT, BRANCH], BRANCH_PEER), "no-gateway")
+        self.assertEqual(self.grade(BRANCH_PEER), REMOTE)
+        self.assertEqual(self.grade(BRANCH_PEER._replace(mute=[GATEWAY])), DOUBTED)
 
-    def test_a_link_that_flaps_stays_banned(self) -> None:
-        self.banned_seconds(3, "no-carrier", "")
-        for pause in (8, 15, 30, 50, 50):
-            self.assertEqual(self.banned_seconds(pause, "", "") + self.banned_seconds(1, "no-carrier", ""), pause + 1)
-        self.assertEqual(self.banned_seconds(120, "", ""), 59)
+    def test_a_dead_static_route_is_only_a_doubt(self):
+        self.assertEqual(self.fault([SUBNET, BRANCH], FLAT_PEER), "no-gateway")
+        self.assertEqual(self.grade(FLAT_PEER), DOUBTED)
 
-    def test_the_ban_ends_as_soon_as_the_node_is_needed(self) -> None:
-        self.assertTrue(self.banned_seconds(10, "no-route", ""))
-        self.assertEqual(self.banned_seconds(1, "no-route", "no-carrier"), 0)
-        self.assertTrue(self.banned_seconds(10, "no-route", ""))
-        self.can_serve = False
-        self.assertEqual(self.banned_seconds(10, "no-route", ""), 0)
+    def test_a_node_fails_only_for_a_default_route_that_it_has_had(self):
+        self.fault([SUBNET], ROUTED_PEER)
+        self.assertEqual(self.grade(ROUTED_PEER), LOST)
+        self.fault([SUBNET, DEFAULT], ROUTED_PEER)
+        self.fault([SUBNET], ROUTED_PEER)
+        self.assertEqual(self.grade(ROUTED_PEER), REMOTE)
+        self.fault([SUBNET], FLAT_PEER)
+        self.fault([SUBNET], ROUTED_PEER)
+        self.assertEqual(self.grade(ROUTED_PEER), LOST)
 
-    def test_a_node_without_a_report_is_not_better(self) -> None:
-        self.assertEqual(self.banned_seconds(10, "down", "", ()), 0)
+    def test_a_node_without_the_route_is_not_better_while_the_router_is_away(self):
+        active = FLAT_PEER._replace(fault="no-gateway", gateways=[SECOND], routes=[BRANCH.destination], mute=[SECOND])
+        self.fault([SUBNET, Route("0.0.0.0/0", "eth0", "192.0.2.1", "")], active)
+        self.assertEqual(self.grade(active), LOST)
+        self.assertEqual(grade_network({ADDRESS: active}, [self.sensor.report()]).grade, DOUBTED)
 
-    def test_a_node_whose_postfix_fails_is_better_only_than_one_that_is_cut_off(self) -> None:
-        self.results["b"] = "failed"
-        self.assertEqual(self.banned_seconds(10, "no-address", ""), 0)
-        self.assertTrue(self.banned_seconds(10, "down", ""))
+    def test_a_node_with_nothing_to_test_proves_no_dead_port(self):
+        self.alive.clear()
+        self.fault([SUBNET], FLAT_PEER)
+        self.assertEqual([self.grade(FLAT_PEER), self.grade(FLAT_PEER._replace(is_untested=True))], [LINK, DOUBTED])
 
-    def test_an_earlier_ban_for_postfix_stays(self) -> None:
-        self.results["a"] = "banned"
-        self.banned_seconds(10, "down", "")
-        self.assertEqual(self.banned_seconds(100, "", ""), 100)
-        self.assertFalse(bans.ban_file("check").exists())
+
+@pytest.mark.parametrize("name, holder", [("lom1", "lom1"), ("lo", ""), ("lo0", ""), ("dummy0", "")])
+def test_only_a_loopback_or_dummy_interface_does_not_hold_an_address(name, holder):
+    tables = kernel.Tables({name: kernel.Link(name, 2, ["UP"], b"", {ADDRESS: 24})}, [])
+    assert attachment.holder_of(tables, ADDRESS) == holder

@@ -18,10 +18,21 @@ const exclusions: readonly DiagnosticCode[] = ["location-ban", "opt-in-cluster",
 const hasNoLink = ({ fault }: Site): boolean => fault === "down" || fault === "no-carrier";
 const hears = (site: Site): boolean => !hasNoLink(site) && site.fault !== "silent" && !site.is_untested;
 
-/** Whether a gateway of the default route answers. Returns undefined if the interface has no default route. */
-function reachesDefaultGateway({ routes = [], vias = {}, gateways = [], mute = [] }: Site): boolean | undefined {
-  const route = routes.find((destination) => destination.endsWith("/0"));
-  return route === undefined ? undefined : (vias[route] ?? gateways).some((gateway) => !mute.includes(gateway));
+/** Whether a gateway of a route answers. Returns undefined if the interface has no such route. */
+function reachesGateway({ routes = [], vias = {}, gateways = [], mute = [] }: Site, route = ""): boolean | undefined {
+  return routes.includes(route) ? (vias[route] ?? gateways).some((gateway) => !mute.includes(gateway)) : undefined;
+}
+
+const reachesDefaultGateway = (site: Site): boolean | undefined =>
+  reachesGateway(
+    site,
+    site.routes?.find((destination) => destination.endsWith("/0")),
+  );
+
+/** Whether only dead gateways lead there. The nodes compare their routes before they ask these. */
+function isDeadRoute(route: string, sites: readonly Site[]): boolean {
+  const answers = sites.map((site) => reachesGateway(site, route));
+  return answers.includes(false) && !answers.includes(true);
 }
 
 /** If no node gets an answer, the clients of the same network may still be served. */
@@ -92,7 +103,8 @@ function diagnoseSite(
 ): Diagnostic[] {
   const { status, evidence } = inspection;
   const { node, fault } = site;
-  if (fault === undefined) return [];
+  if (fault === undefined || (fault === "no-route" && site.lost?.every((route) => isDeadRoute(route, sites))))
+    return [];
   const isActive = stableNodesOf(status, id).includes(node);
   const causes = isActive ? [] : diagnoseOtherNodes(evidence, id).find((one) => one.node === node)?.why;
   if (causes?.some(({ code }) => exclusions.includes(code))) return [];

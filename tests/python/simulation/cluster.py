@@ -67,7 +67,10 @@ class Cluster:
         if not self.values[cib][node].is_online:
             return ()
         arguments = self.setup, self.values[cib], holder, node, self.values[agent]
-        return sorted({self.number(after_step(*arguments, is_attempt)) for is_attempt in (False, True)} - {agent})
+        looked = self.number(after_step(*arguments, False))
+        if looked != agent and not self.values[looked].writes:
+            return (looked,)
+        return [one for one in dict.fromkeys([looked, self.number(after_step(*arguments, True))]) if one != agent]
 
     def delivered(self, cib, agent):
         entries = self.values[cib]
@@ -82,26 +85,27 @@ class Cluster:
         entries = self.values[cib]
         return place(self.setup, entries, holder, [one for one in self.nodes if not entries[one].is_banned()])
 
-    def reactions(self, state):
+    def reactions(self, state, has_one_order):
         """What can happen at once: an agent decides, its writes arrive, or the scheduler moves the address."""
         cib, holder, agents = state
-        found = []
-        for node, agent in enumerate(agents):
-            if self.values[agent].writes:
-                later_cib, later = self.delivered(cib, agent)
-                found.append(State(later_cib, holder, replaced(agents, node, later)))
-            else:
-                for later in self.stepped(cib, holder, node, agent):
-                    found.append(State(cib, holder, replaced(agents, node, later)))
-                    # The others cannot see a decision that writes nothing, so its other orders are left out.
-                    if not self.values[later].writes:
-                        return found[-1:]
-        target = self.target(cib, holder)
+        found, target = [], self.target(cib, holder)
         if target != holder:
             is_stop = holder is not None and not self.setup.is_hot
             found.append(
                 State(cib, target, replaced(agents, holder, self.cured(agents[holder])) if is_stop else agents)
             )
+        for node, agent in enumerate(agents):
+            if found and has_one_order:
+                break
+            if self.values[agent].writes:
+                later_cib, later = self.delivered(cib, agent)
+                found.append(State(later_cib, holder, replaced(agents, node, later)))
+                continue
+            for later in self.stepped(cib, holder, node, agent):
+                found.append(State(cib, holder, replaced(agents, node, later)))
+                # The others cannot see a decision that writes nothing, so its other orders are left out.
+                if has_one_order or not self.values[later].writes:
+                    return found[-1:]
         return found
 
     def breaks_sessions(self, state):

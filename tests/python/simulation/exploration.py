@@ -1,7 +1,13 @@
-"""Visits each state that the cluster can reach, and checks the four promises of the decision."""
+"""Visits each state that the cluster can reach, and checks the four promises of the decision.
+
+1. An address at which all clients are served is never taken away without the grace period.
+2. Once the faults stop changing, the address comes to rest, and on a node that serves if there is one.
+3. With `network` or `acceptsMail`, the cluster never ends with fewer clients served than without it.
+4. Once all faults have ended, no ban is left.
+"""
 
 import math
-from typing import Any, Dict, List, Set
+from typing import Any, Dict, List
 
 from simulation.cluster import Cluster
 from simulation.faults import CLIENTS, served_despite
@@ -14,8 +20,8 @@ class Broken(AssertionError):
 
 
 class Exploration:
-    def __init__(self, cluster, most_orders=None):
-        self.most_orders = most_orders
+    def __init__(self, cluster, has_one_order):
+        self.has_one_order = has_one_order
         self.cluster = cluster
         self.origins: Dict[Any, Any] = {}
         self.successors: Dict[Any, List[Any]] = {}
@@ -32,9 +38,9 @@ class Exploration:
 
     def next_of(self, state):
         """A delay is longer than a reaction. It ends when the cluster is quiet, before or after any other delay."""
-        found = self.cluster.reactions(state)
+        found = self.cluster.reactions(state, self.has_one_order)
         if found:
-            return found[: self.most_orders]
+            return found
         if self.cluster.forgiven(state) != state:
             return [self.cluster.forgiven(state)]
         self.quiet.append(state)
@@ -63,28 +69,14 @@ class Exploration:
         reached = {one: closure([one], self.retries) for one in closure(rests, self.retries)}
         return [one for one, others in reached.items() if all(one in reached[other] for other in others)]
 
-    def explore(self, kinds, most_faults, burst):
-        """Any number of events happens, of which `burst` may come before the cluster is quiet again."""
+    def explore(self, kinds, most_faults):
+        """With a limit of the faults, an event happens in any quiet state. Without one, it happens in any state."""
         self.settle(self.cluster.start)
-        visited: List[Set[Any]] = [set() for _ in range(burst)]
-        for quiet in self.quiet:
-            if not self.successors[quiet]:
-                self.retries(quiet)
-            states = [quiet]
-            for level, seen in enumerate(visited, 1):
-                hit = {new: old for old in states for new in self.cluster.events(old, kinds, most_faults)}
-                for new, old in hit.items():
-                    self.settle(new, old)
-                states = closure(hit, self.successors.get, seen) if level < burst else []
-        return self.ends_of([one for one in self.quiet if not self.successors[one]])
-
-    def explore_all(self, kinds):
-        """Any event can happen in any state."""
-        self.settle(self.cluster.start)
-        for state in self.settled:
+        # Both lists grow during the loop.
+        for state in self.settled if most_faults == math.inf else self.quiet:
             if not self.successors[state]:
                 self.retries(state)
-            for new in self.cluster.events(state, kinds, math.inf):
+            for new in self.cluster.events(state, kinds, most_faults):
                 self.settle(new, state)
         return self.ends_of([one for one in self.quiet if not self.successors[one]])
 
@@ -101,28 +93,27 @@ class Exploration:
             self.fail(2, "the address rests on a node that does not serve, although another would", end)
 
 
-def closure(starts, successors_of, seen=None):
-    """All that the starts lead to, without what has been seen before."""
-    seen, found = set() if seen is None else seen, []
+def closure(starts, successors_of):
+    """All that the starts lead to."""
+    found = set()
     waiting = list(starts)
     while waiting:
         one = waiting.pop()
-        if one not in seen:
-            seen.add(one)
-            found.append(one)
+        if one not in found:
+            found.add(one)
             waiting += successors_of(one)
     return found
 
 
-def check(setup, kinds, most_faults=None, burst=None):
+def check(setup, kinds, most_faults=math.inf, has_one_order=False):
     """Returns the number of states."""
-    full = Exploration(Cluster(setup))
-    ends = full.explore(kinds, most_faults, burst) if burst else full.explore_all(kinds)
+    full = Exploration(Cluster(setup), has_one_order)
+    ends = full.explore(kinds, most_faults)
     for end in ends:
         full.check_end(end)
-    again = Exploration(full.cluster, most_orders=1)
+    again = Exploration(full.cluster, has_one_order=True)
     for option in ("tests_intake", "tests_network"):
-        plain = Exploration(Cluster(setup._replace(**{option: False}), full.cluster.number), most_orders=1)
+        plain = Exploration(Cluster(setup._replace(**{option: False}), full.cluster.number), has_one_order=True)
         for end in ends:
             for off in plain.ends_of(plain.settle(end)):
                 if any(

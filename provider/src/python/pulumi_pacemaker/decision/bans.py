@@ -163,8 +163,6 @@ def steps_back(situation: Situation, better: List[Node]) -> bool:
 
 
 def keeps_ban(situation: Situation, grade: int, is_held: bool) -> bool:
-    if is_needed(situation, grade):
-        return False
     # A move that is under way is turned round only if no other node is as good.
     if is_held or situation.facts.has_address():
         return situation.could_serve(situation.open_nodes(max(PORT, grade + (grade < INTAKE))))
@@ -174,7 +172,7 @@ def keeps_ban(situation: Situation, grade: int, is_held: bool) -> bool:
 
 def yields_by_inference(situation: Situation, evidence: Evidence, delays: Delays, grade: int, now: float) -> bool:
     """Whether this node begins a ban although neither its running Postfix nor its network fails."""
-    if grade == SOUND or evidence.misses or is_needed(situation, grade):
+    if grade == SOUND or evidence.misses:
         return False
     rivals = situation.rivals(grade)
     if situation.facts.has_address():

@@ -72,7 +72,7 @@ def accept_verdict(memory: Memory, facts: Facts) -> Memory:
         evidence = evidence._replace(has_passed=False)
         if not found and memory.verdict in ("banned", "failed"):
             evidence, delays = evidence.without_fault(), delays._replace(held_until=None)
-        elif found in ("banned", "failed") and not facts.own.has_lasting_ban and facts.own.grade is None:
+        elif found in ("banned", "failed") and not facts.own.has_lasting_ban:
             fault = evidence.fault or Fault("the verdict was set by hand, or by an earlier agent")
             evidence = evidence._replace(fault=fault, has_failed=True, is_restarted=True)
     return memory._replace(verdict=found, written_by=None, evidence=evidence, delays=delays)
@@ -86,7 +86,9 @@ def judge(situation: Situation, memory: Memory, now: float) -> Decision:
     has_worse_network = fails(network.grade) and bans.has_better_network(situation, evidence, grade)
     delays = bans.advance(memory.delays, situation, has_worse_network, now)
     hold = bans.hold_of(situation, evidence, delays, now)
-    if memory.verdict == "banned":
+    if bans.is_needed(situation, grade):
+        is_banned, inquiry = False, Inquiry()
+    elif memory.verdict == "banned":
         is_banned = bans.keeps_ban(situation, grade, bool(hold))
     else:
         is_banned = facts.is_managed and (
