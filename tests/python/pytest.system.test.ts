@@ -1,30 +1,6 @@
-/** Runs all that pytest finds on Python 3.6, and reports each of its tests. */
-import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+/** All that pytest finds, except for the simulation. */
 import { test } from "node:test";
-import { REPO } from "../../harness/places";
-import { ensurePython36 } from "../../harness/tools/python36";
-import { children, parseXml } from "../../provider/src/model/xml";
 import { needsPython36 } from "./node";
+import { runPytest } from "./pytest";
 
-test("pytest", needsPython36, async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), "pacemaker-pytest-"));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const report = join(folder, "report.xml");
-  const argv = ["-B", "-m", "pytest", "--quiet", `--junitxml=${report}`, `--basetemp=${folder}/files`];
-  const options = { cwd: REPO, env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" }, encoding: "utf8" } as const;
-  const { status, stdout, stderr } = spawnSync(await ensurePython36(console.log), argv, options);
-  // With any other exit code, pytest has not run the tests.
-  assert.ok(status === 0 || status === 1, stdout + stderr);
-  for (const { attributes, children: problems } of children(
-    parseXml(readFileSync(report, "utf8")).children[0],
-    "testcase",
-  ))
-    await t.test(`${attributes.classname}: ${attributes.name}`, () =>
-      assert.equal(problems.length, 0, problems[0]?.text),
-    );
-  assert.equal(status, 0);
-});
+test("pytest", needsPython36, (t) => runPytest(t, "not test_simulation"));

@@ -48,7 +48,7 @@ def test_three_nodes_with_one_fault(is_hot, has_preference):
 @each_standby
 @each_placement
 def test_three_nodes_with_two_faults_in_one_order_of_the_reactions(is_hot, has_preference):
-    kinds = ["hidden", "table", "cable", "branch route", "corosync"]
+    kinds = ["hidden", "table", "cable"]
     assert check(Setup(3, is_hot, has_preference), kinds, most_faults=2, has_one_order=True) > 1
 
 

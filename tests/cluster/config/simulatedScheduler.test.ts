@@ -18,14 +18,15 @@ interface Case {
 
 const nameOf = (number: number) => `node-0${number + 1}`;
 
-/** Prints the node of the address, or an empty line. A ban is a permanent attribute here, which the same rule reads. */
+/** Prints the node of the address, if it has one. A ban is a permanent attribute here, which the same rule reads. */
 function simulation({ nodes }: Case): string {
   const each = (condition: string, text: (node: string) => string) =>
     nodes.flatMap((one, number) => (one === condition ? text(nameOf(number)) : [])).join(" ");
-  return `cp /run/base.xml $CIB_file; ${each("banned", (node) => `crm_attribute -N ${node} -n smtp_check -v banned;`)}
+  return `export CIB_file=/run/copy.xml; cp /run/base.xml $CIB_file
+    ${each("banned", (node) => `crm_attribute -N ${node} -n smtp_check -v banned;`)}
     crm_simulate --xml-file $CIB_file --simulate ${each("offline", (node) => `--node-down ${node}`)} \
       ${each("failed", (node) => `--op-inject smtp_service_monitor_30000@${node}=1`)} >/run/outcome
-    echo "$(sed -n '/^Revised/,$ s/.* smtp_ip.*Started //p' /run/outcome)"`;
+    sed -n '/^Revised/,$ s/.* smtp_ip.*Started //p' /run/outcome`;
 }
 
 onFileCluster(oneSuite("bookworm"), "the simulated scheduler", (lab) => {
@@ -40,26 +41,19 @@ onFileCluster(oneSuite("bookworm"), "the simulated scheduler", (lab) => {
         project,
         program({ standby, listeningPorts: [], healthCheck: {}, meta: { "resource-stickiness": 100 } }),
       );
-      for (const hasPreference of [false, true])
-        for (const holder of [0, 1, 2]) {
-          const own = cases.filter((one) => one.hasPreference === hasPreference && one.holder === holder);
-          const setUp = [
-            "crm_attribute --name no-quorum-policy --update ignore",
-            ...runningOn(nameOf(holder)),
-            ...(hasPreference ? [location("smtp_ip", nameOf(0), "INFINITY")] : []),
-          ];
-          const script = `cibadmin --query >/run/copy.xml; export CIB_file=/run/copy.xml
-            { ${setUp.join("\n")}; } >/dev/null; cp $CIB_file /run/base.xml
-            ${own.map(simulation).join("\n")}`;
-          const found = (await sh(lab(), "node-01", script)).split("\n");
-          assert.deepEqual(
-            own.map(({ nodes }, index) => `${standby} from ${holder}, ${nodes.join()}: ${found[index]}`),
-            own.map(
-              ({ nodes, target }) =>
-                `${standby} from ${holder}, ${nodes.join()}: ${target === null ? "" : nameOf(target)}`,
-            ),
-          );
-        }
+      let prepared = "";
+      for (const one of cases) {
+        const setUp = [
+          "crm_attribute --name no-quorum-policy --update ignore",
+          ...runningOn(nameOf(one.holder)),
+          ...(one.hasPreference ? [location("smtp_ip", nameOf(0), "INFINITY")] : []),
+        ].join("\n");
+        if (setUp !== prepared)
+          await sh(lab(), "node-01", `cibadmin --query >/run/base.xml; export CIB_file=/run/base.xml; ${setUp}`);
+        prepared = setUp;
+        const found = (await sh(lab(), "node-01", simulation(one))).trim();
+        assert.equal(found, one.target === null ? "" : nameOf(one.target), `${standby}: ${JSON.stringify(one)}`);
+      }
     }
   });
 });

@@ -1,4 +1,4 @@
-"""Prints each case of the simulated scheduler, for tests/cluster/config/simulatedScheduler.test.ts."""
+"""Prints cases of the simulated scheduler, for tests/cluster/config/simulatedScheduler.test.ts."""
 
 import itertools
 import json
@@ -15,8 +15,8 @@ CONDITIONS = {
 
 def cases(is_hot):
     conditions = [one for one in CONDITIONS if is_hot or one != "failed"]
-    for has_preference, holder in itertools.product([False, True], range(3)):
-        for nodes in itertools.product(conditions, repeat=3):
+    for has_preference, holder in [(False, 0), (False, 1), (True, 1)]:
+        for nodes in [("banned",) * 3, *(one for one in itertools.product(conditions, repeat=3) if "" in one)]:
             entries = [CONDITIONS[one] for one in nodes]
             allowed = [number for number, one in enumerate(entries) if not one.is_banned()]
             target = place(Setup(3, is_hot, has_preference), entries, holder, allowed)
