@@ -91,13 +91,13 @@ class Scene:
         return skips_grace(self.nodes["a"].verdict, self.nodes["a"].grade)
 
 
-def test_hot_a_node_is_banned_until_it_passes_and_is_restarted_once():
+def test_hot_a_node_is_banned_until_it_passes_and_is_restarted_every_ten_minutes():
     scene = Scene(is_hot=True)
     assert scene.attempts(HANG, None, HANG, HANG) == "failing, passed, failing, banned, RESTART mx"
     assert [one.kind for one in scene.decision.actions] == [Do.SET_VERDICT, Do.RESTART]
     assert scene.skips_grace() and scene.nodes["a"].reason == "fails: no greeting"
     scene.move("b", "passed")
-    assert scene.attempts(HANG, HANG, seconds=3600) == ""
+    assert [scene.attempts(HANG, seconds=400) for _ in range(2)] == ["", "RESTART mx"]
     assert scene.attempts(None) == "passed"
 
 
@@ -144,6 +144,12 @@ def test_a_crash_is_cleared_only_if_no_other_node_can_serve():
     assert "CLEAN_UP" not in scene.step(crashed=("mx",))
     scene.set("b", report={"ip": CABLE})
     assert [scene.step(crashed=("mx",)) for _ in range(4)] == ["CLEAN_UP mx"] * 3 + [""]
+
+
+def test_a_hung_postfix_is_restarted_once_if_the_standby_has_no_link():
+    scene = Scene()
+    scene.set("b", report={"ip": CABLE})
+    assert scene.attempts(*[HANG] * 4) == "failing, failed, STAY mx, RESTART mx, STAY mx"
 
 
 def test_a_full_spool_moves_nothing():

@@ -19,6 +19,7 @@ TIMERS = [
     ("inquiry", "fresh_until"),
     ("inquiry", "answers_by"),
     ("evidence", "retry_at"),
+    ("evidence", "restart_at"),
 ]
 
 

@@ -75,7 +75,8 @@ class Cluster:
     def delivered(self, cib, agent):
         entries = self.values[cib]
         for node, field, value in self.values[agent].writes:
-            if entries[node].is_online:
+            # In cold standby, Pacemaker restarts a failed Postfix where it is.
+            if entries[node].is_online and (field != "is_stopped" or self.setup.is_hot):
                 entries = replaced(entries, node, entries[node]._replace(**{field: value}))
             if field == "is_stopped":
                 agent = self.cured(agent)

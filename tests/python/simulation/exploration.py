@@ -44,7 +44,7 @@ class Exploration:
         if self.cluster.forgiven(state) != state:
             return [self.cluster.forgiven(state)]
         self.quiet.append(state)
-        return [later for name, later in self.cluster.timeouts(state) if name != "retry_at"]
+        return [later for name, later in self.cluster.timeouts(state) if name not in ("retry_at", "restart_at")]
 
     def settle(self, state, origin=None):
         if state in self.rests:
@@ -61,7 +61,7 @@ class Exploration:
         return rests
 
     def retries(self, rest):
-        """A cold standby whose Postfix has failed is tried again after ten minutes or more."""
+        """A Postfix that has failed is started again after ten minutes or more."""
         return {end for _, later in self.cluster.timeouts(rest) for end in self.settle(later, rest)}
 
     def ends_of(self, rests):
@@ -120,5 +120,7 @@ def check(setup, kinds, most_faults=math.inf, has_one_order=False):
                     full.cluster.served(on) < plain.cluster.served(off)
                     for on in [end, *again.ends_of(again.settle(off))]
                 ):
-                    full.fail(3, f"without {option}, more clients are served, as in the last line", end, off)
+                    plain.fail(
+                        3, f"without {option}, more clients are served than at {full.cluster.describe(end)}", off
+                    )
     return len(full.rests)

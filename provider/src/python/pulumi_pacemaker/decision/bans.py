@@ -163,8 +163,10 @@ def steps_back(situation: Situation, better: List[Node]) -> bool:
 
 
 def keeps_ban(situation: Situation, grade: int, is_held: bool) -> bool:
-    # A move that is under way is turned round only if no other node is as good.
-    if is_held or situation.facts.has_address():
+    """A move is turned round only if no other node is as good. That to a suspected node ends with its first attempt."""
+    facts = situation.facts
+    is_on_trial = any(one.name == facts.holder and one.verdict == "suspected" for one in facts.peers)
+    if is_held or is_on_trial or facts.has_address():
         return situation.could_serve(situation.open_nodes(max(PORT, grade + (grade < INTAKE))))
     better = situation.open_nodes(grade)
     return situation.could_serve(better) if fails(grade) else steps_back(situation, better)

@@ -51,8 +51,8 @@ def decide(facts: Facts, memory: Memory, now: float) -> Decision:
     if not is_in_flight:
         # A pass that has begun before another node has asked for one is no answer.
         if facts.own.verdict != memory.verdict == "passed" and facts.attempt and not facts.attempt.fault:
-            return Decision(accept_verdict(memory, facts), [], needs_attempt=True)
-        memory = accept_verdict(memory, facts)
+            return Decision(accept_verdict(memory, facts, now), [], needs_attempt=True)
+        memory = accept_verdict(memory, facts, now)
     situation = situation_of(facts)
     held_grade = situation.grades.get(facts.holder, SOUND)
     is_served = any(one.name == facts.holder and one.verdict == "passed" for one in facts.peers)
@@ -65,7 +65,7 @@ def decide(facts: Facts, memory: Memory, now: float) -> Decision:
     return with_remedies(judge(situation, memory, now), situation, proven, now)
 
 
-def accept_verdict(memory: Memory, facts: Facts) -> Memory:
+def accept_verdict(memory: Memory, facts: Facts, now: float) -> Memory:
     """An operator may set or lift a ban, a failing node deletes a pass, and a ban may be older than the memory."""
     found, evidence, delays = facts.own.verdict, memory.evidence, memory.delays
     if found != memory.verdict:
@@ -74,7 +74,7 @@ def accept_verdict(memory: Memory, facts: Facts) -> Memory:
             evidence, delays = evidence.without_fault(), delays._replace(held_until=None)
         elif found in ("banned", "failed") and not facts.own.has_lasting_ban:
             fault = evidence.fault or Fault("the verdict was set by hand, or by an earlier agent")
-            evidence = evidence._replace(fault=fault, has_failed=True, is_restarted=True)
+            evidence = evidence._replace(fault=fault, has_failed=True, restart_at=now + restarts.PAUSE_SECONDS)
     return memory._replace(verdict=found, written_by=None, evidence=evidence, delays=delays)
 
 
@@ -164,11 +164,11 @@ def with_remedies(decision: Decision, situation: Situation, proven: Optional[Fau
         proven = evidence.fault
     if proven and is_running and not is_banned:
         actions.append(Action(Do.STAY, service, "no other node is better"))
-    fault = evidence.fault if evidence.has_failed and not evidence.is_restarted else None
-    # A Postfix that is not at fault goes on delivering, which may be what empties a full queue.
-    if facts.is_hot and is_running and is_banned and fault and fault.is_in_postfix:
+    is_due = evidence.restart_at is None or (facts.attempt is not None and now >= evidence.restart_at)
+    fault = evidence.fault if evidence.has_failed and is_due else None
+    if fault and is_running and restarts.restarts_postfix(situation, memory.verdict, fault):
         actions.append(Action(Do.RESTART, service, fault.reason))
-        evidence = evidence._replace(is_restarted=True)
+        evidence = evidence._replace(restart_at=now + restarts.PAUSE_SECONDS)
     # In cold standby, the ban stops the whole group.
     is_stopping = is_running and is_banned and not facts.is_hot
     tried, hung = restarts.limited(memory.restarts, [] if is_stopping else restarts.restart_hung(proven), now)

@@ -21,7 +21,8 @@ class Evidence(NamedTuple):
     fault: Optional[Fault] = None
     # Whether `failures` attempts have shown it, and nothing suggests that it is over.
     has_failed: bool = False
-    is_restarted: bool = False
+    # After a restart that has not helped, when the next one may follow.
+    restart_at: Optional[float] = None
     # What the last attempt has inferred from the files and the parts.
     inferred: Standing = Standing()
     # Whether the parts of this cold standby still show the fault.
@@ -43,7 +44,7 @@ class Evidence(NamedTuple):
 
     def without_fault(self) -> "Evidence":
         return self._replace(
-            misses=0, fault=None, has_failed=False, is_restarted=False, is_reproduced=False, retry_at=None
+            misses=0, fault=None, has_failed=False, restart_at=None, is_reproduced=False, retry_at=None
         )
 
 

@@ -4,7 +4,7 @@ from typing import List, NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.decision.actions import Action, Do
 from pulumi_pacemaker.decision.facts import Fault
-from pulumi_pacemaker.decision.grades import REMOTE
+from pulumi_pacemaker.decision.grades import LINK, REMOTE
 from pulumi_pacemaker.decision.situation import Situation
 
 # How often the check tries one remedy without a pass in between, and how long it then pauses.
@@ -25,6 +25,14 @@ class Tries(NamedTuple):
 def limited(tries: Tries, actions: List[Action], now: float) -> Tuple[Tries, List[Action]]:
     spent = tries.spend(now) if actions else None
     return (spent, actions) if spent else (tries, [])
+
+
+def restarts_postfix(situation: Situation, verdict: str, fault: Fault) -> bool:
+    """A Postfix that is not at fault goes on delivering, which may be what empties a full queue."""
+    if verdict == "banned":
+        return fault.is_in_postfix and situation.facts.is_hot
+    # Without the test of the network, Postfix would have moved to the node without a link, and so have ended its hang.
+    return fault.is_in_postfix and verdict == "failed" and not fault.causes and LINK in situation.grades.values()
 
 
 def restart_hung(fault: Optional[Fault]) -> List[Action]:
