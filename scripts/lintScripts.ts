@@ -79,7 +79,8 @@ async function main(): Promise<void> {
     );
   }
   // Outside of the package, the names of the files are not unique.
-  const groupOf = (file: string): string => (file.startsWith(pythonRoot) ? pythonRoot : dirname(file));
+  const groupOf = (file: string): string =>
+    [pythonRoot, "tests/python"].find((root) => file.startsWith(root)) ?? dirname(file);
   for (const group of new Set(python.map(groupOf)))
     run(
       "mypy",

@@ -210,8 +210,9 @@ export interface HealthCheckArgs {
    */
   acceptsMail?: pulumi.Input<boolean | undefined>;
   /**
-   * Whether the address leaves a node that has lost its link, a route or an address, or whose port passes no frames for
-   * `timeout`, if another node is better. Changing this restarts nothing. Default false.
+   * Whether the address leaves a node that has lost its link or its default route, or whose port passes no frames for
+   * `timeout`, if another node is better. For another route or address, it leaves after five minutes, by a planned move.
+   * Changing this restarts nothing. Default false.
    */
   network?: pulumi.Input<boolean | undefined>;
   /** The pause between two checks, in whole seconds. Default "5s". */

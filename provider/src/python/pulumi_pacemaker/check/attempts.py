@@ -63,7 +63,9 @@ class Attempts:
     def make(self, role: str, evidence: Evidence, due: float) -> Attempt:
         began, request, declared = time.monotonic(), self.request(role), self.declared_ports(role)
         # An update may declare a port before Postfix gets it, so only a port that has been open can fail.
-        opened = [one for one in declared if one in self.notes.facts.get("ports", []) or is_open(request.address, one)]
+        known = self.notes.facts.get("ports", [])
+        wanted = dict.fromkeys([request.port, *declared] if role == "running" else [])
+        opened = [one for one in wanted if one in known or is_open(request.address, one)]
         if role == "running" and self.is_group_complete:
             self.notes.facts["ports"] = opened
         # A node that fails deletes the passes of the others, so the pass to which the address moves is thorough.

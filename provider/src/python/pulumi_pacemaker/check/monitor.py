@@ -36,11 +36,10 @@ class Monitor:
         self.watching = Watching(check, self.settings)
 
     def run(self) -> None:
-        started = time.monotonic()
         try:
             decision = self.stepper.step(lambda facts: self.sense(facts)._replace(crashed=self.crashed()))
             error = self.watching.keep_up(self.stepper.brief)
-            decision = self.test(decision, started)
+            decision = self.test(decision)
             if self.settings.tests_intake and decision.memory.evidence.has_passed:
                 status, service, timeout = self.stepper.status, self.settings.service, self.settings.timeout
                 unblock.review_deliveries(status, service, self.node, self.notes, timeout, self.cache)
@@ -58,8 +57,9 @@ class Monitor:
         report = facts.report if self.watching.is_fresh() else None
         return facts._replace(role=self.attempts.role(), report=report)
 
-    def test(self, decision: Decision, started: float) -> Decision:
+    def test(self, decision: Decision) -> Decision:
         """model/healthCheckOperations.ts derives the timeout of the operation from this limit of the attempts."""
+        started = time.monotonic()
         for number in range(1, self.settings.failures + 2):
             role = self.stepper.facts.role
             if not role:

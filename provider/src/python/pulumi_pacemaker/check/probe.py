@@ -97,7 +97,8 @@ def probe(
     if not plan or not plan.services:
         plan, request = plan_of_port(request.port), request._replace(needs_mail=False)
     # A standby is asked at the loopback address, which does not show that it listens at the floating one.
-    request = request._replace(ports=list(dict.fromkeys([request.port, *request.ports])))
+    port = port_of(plan.services[0])
+    request = request._replace(port=port, ports=list(dict.fromkeys([port, *request.ports])))
     if request.role == "running" and request.needs_mail and not request.is_thorough:
         request = request._replace(is_thorough=cleanup_looks_stuck())
     return problem_of(Examination(request, plan, began, visits).result(), request, unit), list(plan.unloaded)

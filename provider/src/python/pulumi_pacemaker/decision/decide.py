@@ -91,11 +91,10 @@ def judge(situation: Situation, memory: Memory, now: float) -> Decision:
     elif memory.verdict == "banned":
         is_banned = bans.keeps_ban(situation, grade, bool(hold))
     else:
-        is_banned = facts.is_managed and (
-            has_worse_postfix
-            or has_come(now, delays.settled_at)
-            or bans.yields_by_inference(situation, evidence, delays, grade, now)
-        )
+        is_inferred = bans.yields_by_inference(situation, evidence, delays, grade, now)
+        # A Postfix that is tested is managed, whatever an operator does with a further address.
+        may_ban = facts.is_managed or (has_worse_postfix and facts.role == "running")
+        is_banned = may_ban and (has_worse_postfix or has_come(now, delays.settled_at) or is_inferred)
     is_waiting, is_confirming = is_before(now, inquiry.answers_by), inquiry.found_at is not None
     verdict = "banned" if is_banned else verdict_of(facts, evidence, is_waiting or is_confirming)
     worst = max(standings)
