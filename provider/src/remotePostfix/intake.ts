@@ -96,7 +96,7 @@ export function probeSmtp(
     return withTimeoutFallback(limitMs, findNodeByName(session, node), () => undefined);
   };
   return Promise.all(
-    targets.map(async ({ port, ports = [], instance, ...target }): Promise<SmtpProbe> => {
+    targets.map(async ({ port, ports, instance, ...target }): Promise<SmtpProbe> => {
       const { address, node, service } = target;
       const clusterNode = (await connectTo(node)) ?? (await connectTo(view.from));
       const from = clusterNode?.node ?? view.from ?? node;
@@ -107,7 +107,7 @@ export function probeSmtp(
             address,
             instance,
             port,
-            ports,
+            ...(ports && { ports }),
             role,
             mounts: mountsOf(view.cib, service),
           })
