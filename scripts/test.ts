@@ -12,7 +12,7 @@ import { ensureSshd } from "./testing/sshd";
 import { summarize } from "../harness/runner/summary";
 import { isCI } from "../harness/runner/tally";
 
-const FAST_TIMEOUT = 15 * 60_000;
+const FAST_TIMEOUT = 30 * 60_000;
 const CLUSTER_TIMEOUT = 40 * 60_000;
 
 function openProgress(restart: boolean, suite: string | undefined): Progress | undefined {

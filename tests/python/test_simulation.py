@@ -61,7 +61,12 @@ def with_doubt_as_failure(published, network, files):
     "owner, name, value, kinds, promise",
     [
         pytest.param(
-            situation, "combined", with_doubt_as_failure, ["dead VPN", "hang"], 2, id="a dead route cuts a standby off"
+            situation,
+            "combined",
+            with_doubt_as_failure,
+            ["dead VPN", "hidden"],
+            2,
+            id="a dead route cuts a standby off",
         ),
         pytest.param(Settings, "fresh_seconds", lambda _: 487, ["corosync"], 2, id="the watcher outlives Pacemaker"),
         pytest.param(reach, "LOST", REMOTE, ["unused route"], 1, id="any lost route moves the address at once"),
