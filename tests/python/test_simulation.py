@@ -9,7 +9,7 @@ from simulation.faults import KEPT_OUT
 
 from pulumi_pacemaker.decision import reach, situation
 from pulumi_pacemaker.decision.facts import Settings
-from pulumi_pacemaker.decision.grades import DOUBTED, LINK, REMOTE, combined
+from pulumi_pacemaker.decision.grades import DOUBTED, GREETING, REMOTE, combined
 
 SLOW = ("hidden", "table", "queue", "submission")
 
@@ -53,7 +53,7 @@ def test_three_nodes_with_two_faults_in_one_order_of_the_reactions(is_hot, has_p
 
 
 def with_doubt_as_failure(published, network, files):
-    return combined(published, LINK if network == DOUBTED else network, files)
+    return combined(published, GREETING if network == DOUBTED else network, files)
 
 
 @each_standby

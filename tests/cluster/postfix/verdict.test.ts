@@ -389,6 +389,14 @@ print(json.dumps(dict(problem=found and found.text, isShared=is_shared, findings
     assert.equal((await check()).problem, "a signal has stopped the master process");
   });
 
+  test("a master that is stopped during a dialogue ends the wait for its reply", async (t) => {
+    await configure({ smtpd_sender_restrictions: "sleep 2" }, "postconf -P smtp/inet/smtpd_delay_reject=no");
+    const stop = `until pgrep -f "smtpd -[S]"; do sleep 0.02; done; systemctl kill --signal=STOP ${hotUnits[suite]}`;
+    await shell(`systemd-run --collect timeout 60 sh -c '${stop}'`);
+    t.after(() => shell(`systemctl kill --signal=CONT ${hotUnits[suite]}`));
+    assert.equal((await check()).problem, "a signal has stopped the master process");
+  });
+
   test("idle clients that hold every smtpd make the node busy, and pass the check", async (t) => {
     await configure({}, "postconf -F smtp/inet/process_limit=1");
     const hold = "exec 3<>/dev/tcp/127.0.0.1/25; read -r _ <&3; cat <&3 &";

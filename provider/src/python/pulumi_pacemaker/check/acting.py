@@ -1,6 +1,7 @@
 """Carries out an action of the decision, and logs its reason."""
 
 import syslog
+import time
 
 from pulumi_pacemaker.check import recovery
 from pulumi_pacemaker.decision.actions import Action, Do
@@ -8,6 +9,9 @@ from pulumi_pacemaker.decision.facts import Facts
 from pulumi_pacemaker.network import kernel
 from pulumi_pacemaker.network.attachment import holder_of
 from pulumi_pacemaker.pacemaker import cluster
+
+# The report of a failure would abort the transition that moves the address, so that gets this head start.
+MOVE_SECONDS = 0.6
 
 
 def carry_out(action: Action, check: str, facts: Facts) -> None:
@@ -30,6 +34,8 @@ def carry_out(action: Action, check: str, facts: Facts) -> None:
     elif kind is Do.STAY:
         syslog.syslog(syslog.LOG_ERR, f"{subject} stays on this node: {reason}")
     elif kind is Do.RESTART:
+        if facts.is_hot and facts.has_address() and subject == facts.settings.service:
+            time.sleep(MOVE_SECONDS)
         recovery.request(subject, node, reason)
     elif kind in (Do.CLEAN_UP, Do.CLEAN_UP_ALONE):
         syslog.syslog(syslog.LOG_NOTICE, f"clearing the failure of {subject}: {reason}")

@@ -72,6 +72,7 @@ class Attempts:
         is_thorough = self.notes.is_due("thorough", THOROUGH_SECONDS if evidence.has_passed else 0)
         is_retry = evidence.fault is not None or evidence.misses > 0
         request = request._replace(ports=opened, is_thorough=is_thorough, is_retry=is_retry, is_quiet=not is_retry)
+        request = request._replace(is_repeated=not is_retry and self.settings.failures > 1)
         problem, doubts = probe(request, self.unit(), self.notes.visits, self.stepper.cache, due)
         doubts += [f"nothing listens on port {one}" for one in declared if one not in opened]
         if problem:

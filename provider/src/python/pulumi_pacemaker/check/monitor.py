@@ -11,6 +11,7 @@ from pulumi_pacemaker.check.step import Stepper
 from pulumi_pacemaker.check.watching import Watching
 from pulumi_pacemaker.decision.decide import Decision
 from pulumi_pacemaker.decision.facts import Attempt, Facts
+from pulumi_pacemaker.decision.grades import GREETING
 from pulumi_pacemaker.decision.situation import situation_of
 from pulumi_pacemaker.pacemaker import cluster
 from pulumi_pacemaker.pacemaker.ocf import state_folder
@@ -23,6 +24,10 @@ PROMPT_SECONDS = 1
 
 def monitor(check: str, cache: Cache) -> None:
     Monitor(check, cache).run()
+
+
+def sleep_until(moment: float) -> None:
+    time.sleep(max(0.0, moment - time.monotonic()))
 
 
 class Monitor:
@@ -65,10 +70,17 @@ class Monitor:
             if not role:
                 break
             due = started + (number - 1) * self.settings.timeout
+            # A refused connection fails at once. The attempts must not all fall into one short restart.
+            if role == "running" and time.monotonic() < due:
+                self.prepare_move()
+                sleep_until(due)
+                # Postfix may have been stopped meanwhile, or a service that it needs.
+                decision = self.stepper.step(self.sense)
+                if self.stepper.facts.role != role:
+                    break
             attempt = self.attempts.make(role, decision.memory.evidence, due)
-            if attempt.fault and role == "running" and number <= self.settings.failures:
-                # A refused connection fails at once. The attempts must not all fall into one short restart.
-                time.sleep(max(0.0, due + self.settings.timeout - time.monotonic()))
+            if attempt.fault and role == "running" and number == self.settings.failures:
+                sleep_until(due + self.settings.timeout)
             decision = self.hand_over(attempt, role)
             while decision.is_waiting and not decision.needs_attempt:
                 self.publish_findings(is_lazy=True)
@@ -77,6 +89,11 @@ class Monitor:
             if not decision.needs_attempt:
                 break
         return decision
+
+    def prepare_move(self) -> None:
+        """Asks the scheduler what the decision will most likely ask, so that clients need not wait for the answer."""
+        situation = situation_of(self.stepper.facts)
+        situation.could_serve(situation.rivals(GREETING))
 
     def hand_over(self, attempt: Attempt, role: str) -> Decision:
         is_routine = not attempt.fault and time.monotonic() < self.stepper.facts.read_at + PROMPT_SECONDS

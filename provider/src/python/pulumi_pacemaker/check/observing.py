@@ -1,9 +1,10 @@
 """Reads from Pacemaker's status the facts that the decision needs."""
 
 import os
-from functools import lru_cache
+from functools import lru_cache, partial
 from typing import FrozenSet, Tuple
 
+from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.check import comparison
 from pulumi_pacemaker.check.brief import Brief, read_brief
 from pulumi_pacemaker.decision.facts import Facts, Node, Settings
@@ -21,7 +22,7 @@ def read_settings() -> Settings:
     return Settings(option("service"), option("address"), *times, int(option("failures")), intake > 0, network > 0)
 
 
-def read_facts(status: cluster.Status, check: str, node: str, settings: Settings) -> Tuple[Facts, Brief]:
+def read_facts(status: cluster.Status, check: str, node: str, settings: Settings, cache: Cache) -> Tuple[Facts, Brief]:
     """Leaves out the time, and what the sensors of this node add."""
     service, address, cib = settings.service, settings.address, status.cib
     brief = read_brief(status, check, service, node)
@@ -48,9 +49,14 @@ def read_facts(status: cluster.Status, check: str, node: str, settings: Settings
             is_outdated=any(one.get("attribute") in permanent for one in marks),
         )
 
+    published = {check, *(f"{check}_{one}" for one in ("grade", "reason", "findings", "network", "alerts"))}
+
     @lru_cache(maxsize=None)
     def place(allowed: FrozenSet[str]) -> str:
-        return cluster.place_of(cib, check, address, service, status.nodes - allowed)
+        # The answer does not depend on the check's attributes, nor on the version in the root element.
+        stamp = [one.attrib for one in cib.iterfind(".//*") if one.get("name") not in published]
+        simulate = partial(cluster.place_of, cib, check, address, service, status.nodes - allowed)
+        return cache.get(f"place on {sorted(allowed)}", stamp, simulate)
 
     holders = cluster.nodes_of(cluster.elements_of(status.root, address)) & status.online
     parts = [one for name in (check, service, *brief.ids.values()) for one in cluster.elements_of(status.root, name)]

@@ -13,7 +13,7 @@ from pulumi_pacemaker.intake.intake import Examination
 from pulumi_pacemaker.intake.parts import Defect
 from pulumi_pacemaker.intake.plan import Plan, is_below, make_plan, plan_of_port
 from pulumi_pacemaker.intake.silence import cleanup_looks_stuck
-from pulumi_pacemaker.intake.standalone import SPINNING_MASTER
+from pulumi_pacemaker.intake.standalone import SPINNING_MASTER, STOPPED_MASTER
 from pulumi_pacemaker.intake.visit import Request, Result
 from pulumi_pacemaker.postfix.instance import folder_of
 from pulumi_pacemaker.postfix.needs import port_of
@@ -56,7 +56,7 @@ def plan_for(request: Request, unit: str, cache: Cache) -> Optional[Plan]:
 
 
 def reason_of(defect: Defect) -> str:
-    if defect.part != "Postfix" or defect == SPINNING_MASTER:
+    if defect.part != "Postfix" or defect in (SPINNING_MASTER, STOPPED_MASTER):
         return defect.text
     return (
         f"{'Postfix reports an error' if defect.problem == 'configuration' else 'the dialogue fails'} at {defect.name}"
@@ -71,7 +71,7 @@ def problem_of(result: Result, request: Request, unit: str) -> Optional[Problem]
     queue = [one for one in defects if one.part == "queue"]
     # A server whose socket is in a frozen queue is not to blame.
     units = [] if queue else [one.unit for one in defects if one.unit and one.problem in (HUNG, "closed")]
-    greets = request.needs_mail and not symptoms and SPINNING_MASTER not in defects
+    greets = request.needs_mail and not symptoms and not {SPINNING_MASTER, STOPPED_MASTER} & set(defects)
     return Problem(
         "; ".join([*(one.text for one in defects), *symptoms]),
         "; ".join([*map(reason_of, defects), *symptoms]),

@@ -41,7 +41,7 @@ class Stepper:
     def observe(self) -> None:
         self.status = cluster.current_status(self.cache, self.check, self.settings.service)
         facts, self.brief = self.cache.get(
-            "facts", self.status, lambda: read_facts(self.status, self.check, self.node, self.settings)
+            "facts", self.status, lambda: read_facts(self.status, self.check, self.node, self.settings, self.cache)
         )
         self.facts = facts._replace(read_at=time.monotonic())
 

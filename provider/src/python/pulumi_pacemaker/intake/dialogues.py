@@ -12,7 +12,7 @@ from pulumi_pacemaker.intake.daemons import start_errors
 from pulumi_pacemaker.intake.parts import Defect, Inspection, time_left
 from pulumi_pacemaker.intake.plan import Plan
 from pulumi_pacemaker.intake.replies import blamed
-from pulumi_pacemaker.intake.silence import looks_stuck
+from pulumi_pacemaker.intake.silence import is_suspended, looks_stuck
 from pulumi_pacemaker.intake.standalone import (
     RATE_LIMITS,
     StandAloneDialogue,
@@ -45,6 +45,8 @@ class Dialogues:
     def hold(self, service: Service) -> Result:
         """The port is visited last, because a fault that shows there is logged, and may be mailed to the postmaster."""
         is_stuck = service is self.plan.services[0] and looks_stuck(port_of(service))
+        if is_stuck and self.request.is_repeated and is_suspended(port_of(service)):
+            return {"outcome": "suspended"}
         visited = self.visit(service, sends_envelope=False) if is_stuck else None
         if visited and visited["outcome"] in FAILURES:
             return visited

@@ -37,6 +37,12 @@ def looks_stuck(port: int) -> bool:
     return not listening or any(one.has_backlog or any(owner.is_stopped for owner in one.owners) for one in listening)
 
 
+def is_suspended(port: int) -> bool:
+    """Whether a signal has stopped each process that could accept a connection."""
+    owners = [owner for one in sockets_on(port) if one.is_listening for owner in one.owners]
+    return bool(owners) and all(one.is_stopped for one in owners)
+
+
 def cleanup_looks_stuck() -> bool:
     """Whether a connection waits for a cleanup process, or a signal has stopped one."""
     is_awaited = re.search(r"(?m) 02 +0 \S*cleanup\S*$", read_text("/proc/net/unix")) is not None

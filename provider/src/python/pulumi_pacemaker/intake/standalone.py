@@ -66,6 +66,7 @@ WITHOUT_QUEUE_FILE = {
 SITE_POLICY = re.compile(r"(?<![^\s,])(?=check_\w+_access\b|reject_(rbl|rhsbl|non_fqdn|unverified)_)")
 
 SPINNING_MASTER = Defect("Postfix", "master", "dialogue", True, "the master process is stuck in a loop")
+STOPPED_MASTER = SPINNING_MASTER._replace(text="a signal has stopped the master process")
 
 Value = TypeVar("Value")
 
@@ -261,8 +262,9 @@ class StandAloneDialogue(Session):
             self.reply_seconds = max(inspection.deadline - time.monotonic(), inspection.seconds / 2)
             return wait()
         except socket.timeout:
-            if has_spun(activity, activity_of(master)):
-                self.causes = [SPINNING_MASTER]
+            master = master_of(self.service.settings["queue_directory"])
+            if master and (master.is_stopped or has_spun(activity, activity_of(master))):
+                self.causes = [STOPPED_MASTER if master.is_stopped else SPINNING_MASTER]
                 raise
             if inspection.refusing():
                 raise

@@ -36,6 +36,8 @@ class Request(NamedTuple):
     is_thorough: bool = True
     # Whether the previous test has failed.
     is_retry: bool = False
+    # Whether another test follows a failure, so that this one need not wait for a suspended Postfix to go on.
+    is_repeated: bool = False
     # Further ports that must be open.
     ports: List[int] = []
     # Whether the dialogue up to RCPT does without a queue file, whose removal Postfix 3.10 would log.
