@@ -29,5 +29,5 @@ for log in json.loads(sys.stdin.buffer.read().decode()):
     Path(sys.argv[1]).write_bytes(log.encode())
     plan = plan_for(requests[0], "")
     seen = clients.Clients(clients.read_recent_log(plan.configuration), plan.services[0], plan.configuration)
-    problems = [probe.probe(request, "", [], Cache()) for request in requests]
+    problems = [probe.probe(request, "", [], Cache())[0] for request in requests]
     print(json.dumps({"problems": problems, "faults": len(seen.faults), "hasAccepted": seen.accepted is not None}))
