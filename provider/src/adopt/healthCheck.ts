@@ -20,7 +20,7 @@ export interface AdoptedHealthCheck {
   readonly id: string;
   /** The value of the `healthCheck` input. Fields that have their default value are omitted. */
   readonly inputs: Inputs;
-  /** The `listeningPorts` that the check has been declared with, unless these are the default. */
+  /** The stack's `listeningPorts`, from the check's meta attributes. Undefined if these name no ports. */
   readonly ports: readonly number[] | undefined;
   /** The declarations that the input replaces: the check's primitive, its clone and its constraints. */
   readonly parts: readonly Declaration[];

@@ -29,19 +29,22 @@ const reachesDefaultGateway = (site: Site): boolean | undefined =>
     site.routes?.find((destination) => destination.endsWith("/0")),
   );
 
-/** Whether only dead gateways lead there. The nodes compare their routes before they ask these. */
+/** Whether the route's gateways answer on none of the nodes that have it. Such a route is not reported as missing. */
 function isDeadRoute(route: string, sites: readonly Site[]): boolean {
   const answers = sites.map((site) => reachesGateway(site, route));
   return answers.includes(false) && !answers.includes(true);
 }
 
-/** If no node gets an answer, the clients of the same network may still be served. */
+/**
+ * Whether the node's fault proves that remote clients cannot reach it. A silent link or gateway proves that only if
+ * another node gets answers.
+ */
 function isCutOffAt({ cib, evidence }: ClusterInspection, site: Site, sites: readonly Site[]): boolean {
   if (site.fault === "silent") return sites.some(hears);
   if (site.fault === "no-gateway")
     return reachesDefaultGateway(site) === false && sites.filter(hears).some(reachesDefaultGateway);
   if (site.fault !== "no-default-route") return hasNoLink(site);
-  // Only a health check knows whether the node has lost the route, or another one has just got it.
+  // A default route that the node has never had is no outage. The health check then grades the node as doubted.
   const checks = [...cib.primitives.values()].filter(isHealthCheck);
   return !checks.some(({ id }) => standingOf(evidence.placement, id, site.node).isDoubted);
 }

@@ -30,7 +30,7 @@ export const agentFaults: ReadonlyMap<string, string> = new Map([
 export interface Standing {
   /** Whether the node is only doubted. python/pulumi_pacemaker/decision/grades.py has the grades. */
   readonly isDoubted: boolean;
-  /** A text that begins with "fails: " or "doubted: ". A sound node, and an agent of release 0.4.0, have none. */
+  /** Why the node is not sound, such as "fails: eth1 has no carrier". The agent of release 0.4.0 publishes no reason. */
   readonly reason: string | undefined;
 }
 
@@ -54,7 +54,7 @@ export function healthCheckMeta(ports: readonly number[]): Values | undefined {
     : { [portsAttribute]: ports.length > 1 ? ports.join() : ports[0]! };
 }
 
-/** The reverse of `healthCheckMeta`, for the meta attributes in a CIB or in a program. */
+/** Reads the stack's `listeningPorts` from the meta attributes of its health check, in a CIB or in a program. */
 export function listeningPortsIn(meta: unknown): number[] | undefined {
   return (meta as Values | undefined)?.[portsAttribute]?.toString().match(/\d+/g)?.map(Number);
 }

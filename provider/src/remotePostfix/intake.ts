@@ -61,7 +61,10 @@ export function findSmtpTargets({ cib, status }: ClusterView): SmtpTarget[] {
   );
 }
 
-/** Adds the `listeningPorts` that a health check knows. During an update, Postfix may not have these yet. */
+/**
+ * Returns the targets of `findSmtpTargets` with the ports that must be open, for each stack that has a health check.
+ * `pulumi up` does not use this, because it may declare a port before Postfix listens on it.
+ */
 export function findSmtpTargetsWithPorts(view: ClusterView): SmtpTarget[] {
   return findSmtpTargets(view).map((target) => {
     const check = healthCheckOf(view.cib, target.service);

@@ -131,7 +131,7 @@ function describeRemarks({ answers, remarks }: Explanation, ...codes: Diagnostic
   return codes.flatMap((wanted) => findings.filter(({ code }) => code === wanted)).map(formatDiagnostic);
 }
 
-/** The check knows what a node has had, and what Postfix has loaded. The tests of `explain` do not. */
+/** Describes the health check's doubts about each active node, such as a master.cf that Postfix has not loaded. */
 function describeDoubts({ healthChecks, smtp }: Explanation): string[] {
   const active = healthChecks.filter(({ node, service }) =>
     smtp.some((one) => one.node === node && one.service === service),
