@@ -35,8 +35,9 @@ def output_of(*argv: str) -> List[str]:
 def read_text(path: str) -> str:
     """Returns nothing for a process that has ended or is hidden."""
     try:
-        with open(path, encoding="utf-8", errors="replace") as file:
-            return file.read()
+        # Each monitor reads a file of every process, and a buffered text file takes twice as long.
+        with open(path, "rb", buffering=0) as file:
+            return file.readall().decode("utf-8", "replace")
     except OSError:
         return ""
 

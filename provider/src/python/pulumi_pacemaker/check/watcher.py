@@ -1,4 +1,4 @@
-"""The sensor of the network. It runs between the monitors, and asks Pacemaker before each decision."""
+"""The sensor of the network. It runs between the monitors, and asks Pacemaker whenever there is news."""
 
 import json
 import math
@@ -39,6 +39,9 @@ class Watcher:
         self.troubles: List[object] = []
         self.change_count = 0
         self.next_round = self.next_look = 0.0
+        self.next_announcement = math.inf
+        # Until then, Pacemaker's last answer is enough for an announcement.
+        self.status_until = 0.0
         self.published = ""
         self.failed_looks = 0
 
@@ -62,7 +65,7 @@ class Watcher:
         self.next_look = min(self.next_look, time.monotonic() + LOOK_SECONDS)
 
     def wait(self) -> None:
-        seconds = max(0.0, min(self.next_round, self.next_look) - time.monotonic())
+        seconds = max(0.0, min(self.next_round, self.next_look, self.next_announcement) - time.monotonic())
         if select.select([self.changes], [], [], seconds)[0]:
             time.sleep(BURST_SECONDS)
             for _ in packets_of(self.changes):
@@ -78,6 +81,8 @@ class Watcher:
             self.next_round = time.monotonic() + self.settings.round_seconds()
         if self.renew_report() or time.monotonic() >= self.next_look:
             self.look()
+        elif time.monotonic() >= self.next_announcement:
+            self.look(may_reuse_status=self.next_look == math.inf and time.monotonic() < self.status_until)
 
     def renew_report(self) -> bool:
         """Returns whether it has changed."""
@@ -90,9 +95,13 @@ class Watcher:
             self.report = {ip: one._replace(changes=self.change_count) for ip, one in found.items()}
         return self.report != earlier
 
-    def look(self) -> None:
-        decision = self.stepper.step(self.sense)
+    def look(self, may_reuse_status: bool = False) -> None:
+        published = self.published
+        decision = self.stepper.step(self.sense, may_reuse_status)
         self.failed_looks, self.next_look = 0, decision.wake_at or math.inf
+        self.next_announcement = decision.announce_at or math.inf
+        has_written = published != self.published or any(one.kind is not Do.ANNOUNCE for one in decision.actions)
+        self.status_until = 0 if has_written else self.stepper.facts.read_at + self.settings.fresh_seconds() / 3
         for action in decision.actions:
             hearing = self.sensor.hearings.get(holder_of(self.sensor.tables, action.subject))
             if action.kind is Do.ANNOUNCE and hearing:

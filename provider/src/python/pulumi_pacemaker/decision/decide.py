@@ -42,6 +42,8 @@ class Decision(NamedTuple):
     is_waiting: bool = False
     # When to decide again even if no sensor has news.
     wake_at: Optional[float] = None
+    # The same for the next announcement, for which a recent status is enough.
+    announce_at: Optional[float] = None
 
 
 def decide(facts: Facts, memory: Memory, now: float) -> Decision:
@@ -177,7 +179,8 @@ def with_remedies(decision: Decision, situation: Situation, proven: Optional[Fau
     return decision._replace(
         memory=memory._replace(evidence=evidence, repairs=repairs, restarts=tried, cleanups=cleanups),
         actions=[*actions, *hung, *retried, *repaired],
-        wake_at=earliest(now, [decision.wake_at, repairs.announce_at, now + LOOK_SECONDS if is_unsettled else None]),
+        wake_at=earliest(now, [decision.wake_at, now + LOOK_SECONDS if is_unsettled else None]),
+        announce_at=earliest(now, [repairs.announce_at]),
     )
 
 
