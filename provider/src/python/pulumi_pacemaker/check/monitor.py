@@ -103,7 +103,7 @@ class Monitor:
             # An attempt says nothing if Pacemaker has stopped or started something meanwhile.
             return facts._replace(attempt=attempt if facts.role == role else None, crashed=())
 
-        return self.stepper.step(sense, may_reuse_status=is_routine)
+        return self.stepper.step(sense, PROMPT_SECONDS if is_routine else 0)
 
     def publish_findings(self, is_lazy: bool = False) -> None:
         """With `is_lazy`, findings that are published already are not renewed."""

@@ -13,6 +13,7 @@ from typing import Callable, NamedTuple, Optional
 from pulumi_pacemaker.base.cache import Cache, stamp_of
 from pulumi_pacemaker.check.acting import carry_out
 from pulumi_pacemaker.check.observing import read_facts, read_settings
+from pulumi_pacemaker.decision.actions import Do
 from pulumi_pacemaker.decision.decide import Decision, Memory, decide
 from pulumi_pacemaker.decision.facts import Facts
 from pulumi_pacemaker.network.attachment import Report
@@ -25,6 +26,9 @@ class Shared(NamedTuple):
     # What each of the two sensors has said last.
     role: str = ""
     report: Optional[Report] = None
+    # Pacemaker's last answer to either of them. The version is empty after a write.
+    cib_version: str = ""
+    read_at: float = 0
 
 
 class Stepper:
@@ -36,7 +40,7 @@ class Stepper:
         self.file = state_folder() / f"{check}.decision"
         # Another version of the program has other classes, and starts with an empty memory.
         self.version = repr(stamp_of(sys.argv[0])).encode()
-        self.saved = b""
+        self.cib_version: Optional[str] = None
 
     def observe(self) -> None:
         self.status = cluster.current_status(self.cache, self.check, self.settings.service)
@@ -44,6 +48,7 @@ class Stepper:
             "facts", self.status, lambda: read_facts(self.status, self.check, self.node, self.settings, self.cache)
         )
         self.facts = facts._replace(read_at=time.monotonic())
+        self.cib_version = repr(self.status.cib.attrib)
 
     def load(self, content: bytes) -> Shared:
         """Only root can write the file. A process that was killed may have left a part of it."""
@@ -53,21 +58,27 @@ class Stepper:
                 shared = pickle.loads(content[len(self.version) :])
         return shared
 
-    def step(self, sense: Callable[[Facts], Facts], may_reuse_status: bool = False) -> Decision:
-        """`sense` adds the news of the caller. This raises an error, and does nothing, if Pacemaker does not answer."""
+    def step(self, sense: Callable[[Facts], Facts], status_seconds: float = 0) -> Decision:
+        """`sense` adds the news of the caller. This raises an error, and does nothing, if Pacemaker does not answer.
+
+        Pacemaker is not asked if either process has found the CIB unchanged within `status_seconds`.
+        """
         self.file.touch(0o600)
         with self.file.open("r+b") as file:
             fcntl.flock(file, fcntl.LOCK_EX)
-            content = file.read()
-            shared = self.load(content)
-            if not may_reuse_status or content != self.saved:
+            shared = self.load(file.read())
+            if shared.cib_version == self.cib_version and time.monotonic() < shared.read_at + status_seconds:
+                self.facts = self.facts._replace(read_at=shared.read_at)
+            else:
                 self.observe()
             role = shared.role if (shared.role == "running") == self.facts.own.runs_postfix else ""
             facts = self.facts = sense(self.facts._replace(role=role, report=shared.report))
             decision = decide(facts, shared.memory, time.monotonic())
-            self.saved = self.version + pickle.dumps(Shared(decision.memory, facts.role, facts.report))
+            is_current = all(one.kind is Do.ANNOUNCE for one in decision.actions)
+            version = (is_current and self.cib_version) or ""
+            shared = Shared(decision.memory, facts.role, facts.report, version, facts.read_at)
             file.seek(0)
-            file.write(self.saved)
+            file.write(self.version + pickle.dumps(shared))
             file.truncate()
             for action in decision.actions:
                 carry_out(action, self.check, facts)

@@ -40,8 +40,6 @@ class Watcher:
         self.change_count = 0
         self.next_round = self.next_look = 0.0
         self.next_announcement = math.inf
-        # Until then, Pacemaker's last answer is enough for an announcement.
-        self.status_until = 0.0
         self.published = ""
         self.failed_looks = 0
 
@@ -82,7 +80,7 @@ class Watcher:
         if self.renew_report() or time.monotonic() >= self.next_look:
             self.look()
         elif time.monotonic() >= self.next_announcement:
-            self.look(may_reuse_status=self.next_look == math.inf and time.monotonic() < self.status_until)
+            self.look(self.settings.fresh_seconds() / 2 if self.next_look == math.inf else 0)
 
     def renew_report(self) -> bool:
         """Returns whether it has changed."""
@@ -95,13 +93,10 @@ class Watcher:
             self.report = {ip: one._replace(changes=self.change_count) for ip, one in found.items()}
         return self.report != earlier
 
-    def look(self, may_reuse_status: bool = False) -> None:
-        published = self.published
-        decision = self.stepper.step(self.sense, may_reuse_status)
+    def look(self, status_seconds: float = 0) -> None:
+        decision = self.stepper.step(self.sense, status_seconds)
         self.failed_looks, self.next_look = 0, decision.wake_at or math.inf
         self.next_announcement = decision.announce_at or math.inf
-        has_written = published != self.published or any(one.kind is not Do.ANNOUNCE for one in decision.actions)
-        self.status_until = 0 if has_written else self.stepper.facts.read_at + self.settings.fresh_seconds() / 3
         for action in decision.actions:
             hearing = self.sensor.hearings.get(holder_of(self.sensor.tables, action.subject))
             if action.kind is Do.ANNOUNCE and hearing:
@@ -117,7 +112,7 @@ class Watcher:
         # Pacemaker forgets the attributes of a node that it has lost sight of.
         if self.report and not text == self.published == brief.published.get(self.node):
             cluster.publish(attribute_of(self.stepper.check), self.node, text)
-            self.published = text
+            self.published, self.stepper.cib_version = text, None
         addresses = tuple(self.address_of(ip, brief) for ip in brief.ids)
         return facts._replace(report=self.report or None, addresses=addresses)
 
