@@ -17,6 +17,7 @@ const layers = [
   "index.ts",
   "cluster/",
   "remotePostfix/",
+  "fencing/",
   "diagnosis/",
   "preflight/",
   "lint/",

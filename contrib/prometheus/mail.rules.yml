@@ -23,6 +23,31 @@ groups:
         annotations:
           summary: "The next failure in the cluster {{ $labels.cluster }} would be an outage."
 
+      - alert: MailNodeUnclean
+        expr: count by (cluster, node) (ha_cluster_pacemaker_nodes{status="unclean"} == 1)
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.node }} is lost and has not been fenced. Nothing that may run there starts elsewhere."
+
+      - alert: MailFencingFails
+        # A device does not run, it does not know the plug of a node, no device names a node, or fencing is off.
+        expr: |
+          count by (cluster, resource) (ha_cluster_pacemaker_resources{agent=~"stonith:.+"})
+            unless count by (cluster, resource) (
+              ha_cluster_pacemaker_resources{role="started", status="active"} == 1
+              unless ignoring (status) ha_cluster_pacemaker_resources{status="failed"} == 1
+            )
+          or count by (cluster, node) (
+            ha_cluster_pacemaker_node_attributes{name=~"pulumi-unfenced-.+"}
+            or ha_cluster_pacemaker_node_attributes{name=~".+_alerts", value=~".*no-fencing.*"}
+            or ha_cluster_pacemaker_stonith_enabled == 0
+          )
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A node could not be fenced now ({{ or $labels.resource $labels.node $labels.cluster }})."
+
       - alert: MailNodeUnsound
         # The value is the health check's reason. The delay outlasts the first ban of a cold standby.
         expr: |

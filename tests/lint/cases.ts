@@ -1,5 +1,6 @@
 /** For each rule: clusters in which it finds something, with what that is about, and what ends it; and some that only look like it. */
 import { address, device, meta, postfix, primitive, unit, type Given } from "./given";
+import { described } from "../fencing/devices";
 
 export interface Case {
   readonly has: readonly (readonly [object: string, command: string | undefined, given: Given])[];
@@ -45,6 +46,24 @@ const stack = `<group id="stack">${address("ip", "192.0.2.25")}${mail}</group>`;
 const spool = (directory = "/var/spool/postfix"): string =>
   primitive("disk", "ocf:heartbeat:Filesystem", { options: { directory } });
 const unfenced = { "stonith-enabled": "false" };
+
+/** A device that has answered for node-01, and has given these answers for node-02. */
+const tried = (
+  agent: string,
+  options: Record<string, string>,
+  ...answers: { code: number; isRoot?: boolean }[]
+): Given => ({
+  deviceTrials: [
+    {
+      device: described(agent, options),
+      passed: ["node-01"],
+      unasked: [],
+      isDown: false,
+      failures: answers.map((answer) => ({ node: "node-02", from: "node-01", output: "", isRoot: true, ...answer })),
+    },
+  ],
+});
+const plugs = { pcmk_host_map: "node-01:1;node-02:2" };
 
 const dkim = primitive("dkim", "systemd:opendkim");
 const signedBy = (members: string): Given => ({
@@ -99,6 +118,18 @@ export const cases: Readonly<Record<string, Case>> = {
       { resources: device({ pcmk_host_map: "node-01:1;node-02:2;node-03:3" }) },
       { resources: device() },
       { resources: device({ pcmk_host_list: "node-01", pcmk_host_check: "none" }) },
+    ],
+  },
+  "same-machine": { has: [["power", undefined, tried("ipmilan", plugs)]], hasNot: [tried("apc_snmp", plugs)] },
+  "power-status": {
+    has: [
+      ["power", undefined, tried("apc_snmp", plugs, { code: 1 })],
+      ["power", undefined, tried("apc_snmp", {}, { code: 2 })],
+    ],
+    hasNot: [
+      tried("apc_snmp", plugs),
+      tried("apc_snmp", {}, { code: 1 }),
+      tried("apc_snmp", plugs, { code: 1, isRoot: false }),
     ],
   },
   "quorum-ignored": {

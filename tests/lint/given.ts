@@ -25,6 +25,7 @@ export interface Given {
   readonly quorumFlags?: readonly string[];
   readonly nodesWithoutDeviceVote?: readonly string[];
   readonly longestOutage?: number;
+  readonly deviceTrials?: LintEvidence["deviceTrials"];
   /** How many nodes. Default: 3. */
   readonly count?: number;
 }
@@ -104,6 +105,7 @@ export function evidence(given: Given): LintEvidence {
     nodes: new Map(Object.entries(nodes).map(([name, look]) => [name, { ...silent, ...look }])),
     ...(nodesWithoutDeviceVote && { nodesWithoutDeviceVote }),
     ...(quorumFlags && { quorumFlags }),
+    deviceTrials: given.deviceTrials ?? [],
     longestOutage: given.longestOutage,
   });
 }

@@ -18,6 +18,7 @@ import { toTypedValue, toTypedValues } from "../model/typedValues";
 import { omit } from "./spelling";
 import { isOutdatedAttribute } from "../marks/outdated";
 import { isHealthCheck } from "../model/healthCheck";
+import { isUnfencedAttribute } from "../marks/unfenced";
 
 const isValidId = (name: string): boolean => idSchema.safeParse(name).success;
 
@@ -118,7 +119,9 @@ export function nodeDeclarations(cib: Cib): ConvertedObject[] {
     ({ attributes: { id = "", uname: node = id, type = "member" } }) => {
       const { attributes, utilization } = nodeSettings(cib, node)!;
       const configured = unconditionalValues(attributes);
-      const marks = Object.keys(configured).filter((name) => isOutdatedAttribute(name) || checks.includes(name));
+      const marks = Object.keys(configured).filter(
+        (name) => isOutdatedAttribute(name) || isUnfencedAttribute(name) || checks.includes(name),
+      );
       const agentFiltered = withoutAgentValues(omit(configured, ...nodeModes, ...marks));
       const ruleFiltered = withoutRuleBasedValues(attributes, agentFiltered.declarable);
       const capacity = withoutMeasuredNodeUtilization(cib, unconditionalValues(utilization));

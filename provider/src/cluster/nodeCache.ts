@@ -4,6 +4,7 @@ import type { AgentValidation } from "../model/agent";
 import type { AgentMetadata } from "../model/metadata";
 import type { NodeAddress } from "../model/network";
 import type { ReservedAddress } from "../model/reservedAddresses";
+import type { FenceAgent } from "../model/fenceAgent";
 
 export interface NetworkState {
   readonly addresses: readonly NodeAddress[];
@@ -29,6 +30,8 @@ export class NodeCache {
   readonly agentValidations = new PromiseCache<AgentValidation | undefined>();
   /** By node and agent. */
   readonly agentMetadata = new PromiseCache<AgentMetadata | undefined>();
+  /** By agent. */
+  readonly fenceAgents = new PromiseCache<FenceAgent | undefined>();
   /** By node: the cluster properties that its Pacemaker knows. */
   readonly clusterOptions = new PromiseCache<AgentMetadata>();
   /** By node: its addresses and listening sockets, with the time at which they were read. */

@@ -1,6 +1,6 @@
 /** `pulumi-pacemaker lint`: checks the cluster for risky or mistaken configuration. */
 import { z } from "zod";
-import { collectLintEvidence } from "../lint/collect/collect";
+import { collectLintEvidence, tryFencingDevices } from "../lint/collect/collect";
 import type { Connection } from "../common/connection";
 import { parsePromisedOutage, type LintEvidence } from "../lint/evidence";
 import { runLintRules, runRecommendationRules, lintRules, type Finding } from "../lint";
@@ -55,8 +55,10 @@ async function lint(
   { json, ignored, ...declared }: LintOptions,
   { out, err }: Output,
 ): Promise<number> {
-  const { evidence, unseen: uncheckedNodes } = await collectLintEvidence(cli.deployment.session(connection));
-  const findings = runLintRules({ ...evidence, ...declared }, ignored);
+  const session = cli.deployment.session(connection);
+  const { evidence, unseen: uncheckedNodes } = await collectLintEvidence(session);
+  const deviceTrials = await tryFencingDevices(session, evidence, !ignored.includes("power-status"));
+  const findings = runLintRules({ ...evidence, ...declared, deviceTrials }, ignored);
   const recommendations = runRecommendationRules(evidence, ignored);
   if (json) out(`${JSON.stringify({ findings, recommendations, ignored }, undefined, 2)}\n`);
   else out(formatLintFindings(findings, recommendations));

@@ -21,6 +21,8 @@ export type DiagnosticCode =
   | "node-standby-on-fail"
   | "node-maintenance"
   | "node-unclean"
+  | "unfenced-node"
+  | "fencing-failed"
   | "node-shutdown"
   | "node-pending"
   | "node-unhealthy"

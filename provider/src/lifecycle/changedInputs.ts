@@ -11,6 +11,7 @@ const providerOnlyInputs = [
   "adopt",
   "rollback",
   "strandedMail",
+  "failedStatus",
   "verifySync",
   "maxDisruption",
   "survives",

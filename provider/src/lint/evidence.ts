@@ -11,6 +11,7 @@ import type { PostfixSettings } from "../postfix/hotStandby";
 import type { PerNodeValues, PostfixSetup } from "../postfix/sync";
 import type { Listener } from "./servers/listeners";
 import type { ServerUse } from "./servers/uses";
+import type { DeviceTrial } from "../fencing/trial";
 
 /** The input of the lint rules: a snapshot of the cluster, and the data collected from its nodes. */
 export interface LintEvidence {
@@ -25,6 +26,8 @@ export interface LintEvidence {
   readonly quorumFlags?: readonly string[];
   /** The nodes to which the quorum device gives no vote. */
   readonly nodesWithoutDeviceVote?: readonly string[];
+  /** What the agents of the enabled fencing devices have answered. Only the command `lint` asks them. */
+  readonly deviceTrials?: readonly DeviceTrial[];
   /** The longest outage that has been promised to the users of the services, in milliseconds. */
   readonly longestOutage?: number | undefined;
   /** The values that the stack declares with `perNode`, by the configuration directory of the Postfix instance. */

@@ -12,11 +12,13 @@ import { resourceRules } from "./rules/resources";
 import { spoolRules } from "./rules/spool";
 import { unitStarterRules } from "./rules/unitStarters";
 import { unlimitedStopRules } from "./rules/unlimitedStop";
+import { fencingDeviceRules } from "./rules/fencingDevices";
 
 type Rules = Readonly<Record<string, LintRule>>;
 
 const findingRules: Rules = {
   ...clusterRules,
+  ...fencingDeviceRules,
   ...resourceRules,
   ...constraintRules,
   ...nodeRules,

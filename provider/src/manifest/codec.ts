@@ -7,7 +7,7 @@ import type { Declaration, Inventory, Manifest } from "./manifest";
 
 /** The part of the manifest that one resource carries. Sending all of it with each resource would be too slow. */
 export interface ManifestExcerpt extends Partial<
-  Pick<Manifest, "exclusiveValues" | "constraints" | "limits" | "groups">
+  Pick<Manifest, "exclusiveValues" | "constraints" | "limits" | "groups" | "hasFencingDevice">
 > {
   /** Ids that the program declares, although Pulumi may not have checked them yet. */
   readonly declaredIds?: readonly string[];
@@ -79,6 +79,9 @@ export function excerptFor(
     ...(declaredIds.length > 0 && { declaredIds }),
     // A constraint needs the inventory to decide whether it is deleted together with its resources.
     ...(traits.constrains && { inventory: withAllIds ? inventory : { ...inventory, all: undefined } }),
+    // A fencing device is compared with those that the program drops.
+    ...(traits.fences && { inventory }),
+    ...(traits.isUnlisted && manifest.hasFencingDevice && { hasFencingDevice: true }),
     // Pulumi checks a group only after it has created a replaced member, which must not start ahead of a new predecessor.
     ...(isMember && { groups: manifest.groups, memberOrder: manifest.contents.get(group ?? "") }),
   };

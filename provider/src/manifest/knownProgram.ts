@@ -22,6 +22,7 @@ export class KnownProgram {
   private ignoredFindings: readonly string[] = [];
   private longestOutageMs?: number;
   private hasPartialManifest = false;
+  private hasFencingDevice = false;
 
   /** The ids that are known to be in the program: those that were checked, and those that a checked resource names. */
   private readonly declaredIds = new Set<string>();
@@ -64,6 +65,7 @@ export class KnownProgram {
     this.limits = excerpt.limits ?? this.limits;
     this.ignoredFindings = excerpt.ignoredFindings ?? this.ignoredFindings;
     this.hasPartialManifest ||= excerpt.isPartial === true;
+    this.hasFencingDevice ||= excerpt.hasFencingDevice === true;
     for (const id of excerpt.declaredIds ?? []) this.declaredIds.add(id);
     if (inventory) this.inventory = { ...inventory, all: inventory.all ?? this.inventory?.all };
   }
@@ -83,6 +85,10 @@ export class KnownProgram {
   /** Whether the program is in another language, so that only the resources checked so far are known. */
   isPartial(): boolean {
     return this.hasPartialManifest;
+  }
+
+  declaresFencingDevice(): boolean {
+    return this.hasFencingDevice;
   }
 
   /** Records that the program declares the id, without the resource's inputs. */

@@ -46,6 +46,8 @@ export interface Manifest {
   readonly inventory: Inventory;
   /** The ids of all groups. Undefined if one of them is not known yet. */
   readonly groups: readonly string[] | undefined;
+  /** Whether the program has a fencing device. The cluster of a device is not known before its Cluster exists. */
+  readonly hasFencingDevice: boolean;
   /** By group or clone: the resources in it, in order. */
   readonly contents: ReadonlyMap<string, readonly string[]>;
 }
@@ -111,6 +113,7 @@ export function buildManifest(local: readonly Declaration[], all: readonly Decla
       retained: uniqueIds(inCib.filter(({ isRetained }) => isRetained)),
     },
     groups: groups.every(hasId) ? groups.map(({ id }) => id) : undefined,
+    hasFencingDevice: all.some(({ traits }) => traits.fences),
     contents: new Map(inCib.filter(({ contents }) => contents.length > 0).map(({ id, contents }) => [id, contents])),
   };
 }

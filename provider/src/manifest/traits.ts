@@ -15,6 +15,8 @@ export interface Traits {
   readonly setsUpNodes?: boolean;
   /** Whether it stays stopped until the constraints and the clone that the program declares for it exist. */
   readonly waitsForConstraints?: boolean;
+  /** Whether it is a fencing device. */
+  readonly fences?: boolean;
   /** Whether it contains other resources. */
   readonly container?: "group" | "clone";
   /** Returns the resources inside a container. */
@@ -43,6 +45,8 @@ export const filesTraits: Traits = { managesFiles: true, setsUpNodes: true };
 export const clusterTraits: Traits = { isUnlisted: true };
 
 export const primitiveTraits: Traits = { waitsForConstraints: true };
+
+export const fencingDeviceTraits: Traits = { ...primitiveTraits, fences: true };
 
 export const addressTraits: Traits = { ...primitiveTraits, exclusiveInput: "ip" };
 

@@ -67,6 +67,14 @@ export interface Fencing {
   readonly at: number;
 }
 
+/** The attempts to fence a node that have failed since the last one that succeeded. */
+export interface FailedFencing {
+  readonly node: string;
+  readonly count: number;
+  /** Whether another attempt is in progress. */
+  readonly isPending: boolean;
+}
+
 export interface ClusterStatus {
   /** The name of the DC (designated controller), if one is elected. */
   readonly dc?: string;
@@ -82,6 +90,8 @@ export interface ClusterStatus {
   readonly failures: readonly FailureStatus[];
   /** The successful fencings in Pacemaker's fencing history. Omitted if there are none. */
   readonly fencings?: readonly Fencing[];
+  /** Omitted if there are none. */
+  readonly failedFencings?: readonly FailedFencing[];
 }
 
 /**
@@ -106,7 +116,9 @@ export function parseStatus(text: string): ClusterStatus {
   const dc = child(summary, "current_dc");
   if (!summary) throw new Error(`expected crm_mon's summary, found <${root.name}>`);
   const options = child(summary, "cluster_options")?.attributes ?? {};
-  const fencings = parseFenceHistory(child(root, "fence_history"));
+  const history = child(root, "fence_history");
+  const fencings = parseFenceEvents(history, "success").filter(({ at }) => !Number.isNaN(at));
+  const failedFencings = parseFailedFencings(history, fencings);
   return {
     ...(dc?.attributes.name === undefined ? {} : { dc: dc.attributes.name }),
     quorate: dc?.attributes.with_quorum === "true",
@@ -118,17 +130,29 @@ export function parseStatus(text: string): ClusterStatus {
     resources: parseResourceStatuses(child(root, "resources")),
     failures: children(child(root, "failures"), "failure").map(parseFailure),
     ...(fencings.length > 0 ? { fencings } : {}),
+    ...(failedFencings.length > 0 ? { failedFencings } : {}),
   };
 }
 
-function parseFenceHistory(history: XmlElement | undefined): Fencing[] {
+function parseFailedFencings(history: XmlElement | undefined, successes: readonly Fencing[]): FailedFencing[] {
+  const pending = parseFenceEvents(history, "pending");
+  const failures = parseFenceEvents(history, "failed").filter(
+    ({ node, at }) => !successes.some((success) => success.node === node && success.at >= at),
+  );
+  return [...new Set(failures.map(({ node }) => node))].map((node) => ({
+    node,
+    count: failures.filter((failure) => failure.node === node).length,
+    isPending: pending.some((attempt) => attempt.node === node),
+  }));
+}
+
+function parseFenceEvents(history: XmlElement | undefined, wanted: "success" | "failed" | "pending"): Fencing[] {
   return children(history, "fence_event").flatMap(({ attributes }) => {
     const { action = "", status, target = "", completed = "" } = attributes;
     // The completion time looks like "2026-12-18 03:21:36Z" or, since Pacemaker 3.0, "2026-12-18 04:21:36.120045
     // +01:00".
     const at = Date.parse(completed.replace(" ", "T").replace(" ", ""));
-    const isOff = status === "success" && /^(off|reboot)$/.test(action);
-    return isOff && !Number.isNaN(at) ? [{ node: target, at }] : [];
+    return status === wanted && /^(off|reboot)$/.test(action) ? [{ node: target, at }] : [];
   });
 }
 

@@ -3,7 +3,7 @@ import type { AttributeValue, ResourceArgs } from "./args";
 import type { OperationsOutputs } from "./primitive";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { isSecretName } from "../common/secretNames";
-import { primitiveTraits } from "../manifest/traits";
+import { fencingDeviceTraits } from "../manifest/traits";
 
 type Attributes = Record<string, pulumi.Input<AttributeValue>>;
 
@@ -30,17 +30,26 @@ export interface StonithDeviceArgs extends Omit<ResourceArgs, "verify"> {
   hosts?: pulumi.Input<pulumi.Input<string>[] | Record<string, pulumi.Input<string | number>> | undefined>;
   /** Attributes of operations, by the name of the operation, as for a `Primitive`. */
   operations?: pulumi.Input<Record<string, pulumi.Input<Attributes | pulumi.Input<Attributes>[]>> | undefined>;
+  /**
+   * What happens if the changed device gets no power status of a node for which the present one does. Default: the
+   * change is refused. "accept": it is made, with a warning.
+   */
+  failedStatus?: pulumi.Input<"accept" | undefined>;
 }
 
 /** The outputs of the resource, in addition to its inputs. */
 export interface StonithDeviceOutputs {
   /** The node that monitors the device. Every node can use it. */
   activeNode: string | undefined;
+  /** The nodes whose plug was unknown or off although the device answered. Each `pulumi up` tries them again. */
+  unfencedNodes: string[] | undefined;
 }
 
 /**
  * A fencing device (`pcs stonith create`). The preview refuses options that the agent on the nodes does not have.
- * `pulumi up` waits until a node monitors the device: a device that does not answer fails the update.
+ * Before a device is created or changed, its agent is asked for the power status of each node. A change is refused if
+ * it fails where the present device works, or would switch one machine for different nodes. Any other failure of that
+ * trial is a warning.
  *
  * @example
  * const power = new StonithDevice("power", {
@@ -55,7 +64,7 @@ export class StonithDevice extends resourceClass<
   CommonOutputs & OperationsOutputs & StonithDeviceOutputs
 >({
   type: "StonithDevice",
-  traits: primitiveTraits,
-  outputs: { activeNode: null },
+  traits: fencingDeviceTraits,
+  outputs: { activeNode: null, unfencedNodes: null },
   secrets: (name) => (name === "options" ? (option) => isSecretName(option) || undefined : undefined),
 }) {}

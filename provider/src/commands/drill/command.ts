@@ -2,7 +2,7 @@
 import { performDrill, type DrillOptions } from "./run";
 import type { Connection } from "../../common/connection";
 import { scaleLimit } from "../../common/timeoutFactor";
-import { drillReportToJson, formatDrillReport, drillKinds, type DrillKind } from "./report";
+import { drillReportToJson, formatDrillReport, drillKinds, isFencingProven, type DrillKind } from "./report";
 import { formatDrillSvg } from "./svg";
 import { defineCommand, parseIntegerOption, type Output, type Cli } from "../command";
 import { connectionOptions, withConnection } from "../connection";
@@ -19,8 +19,8 @@ interface DrillArguments extends Omit<DrillOptions, "tell" | "signal"> {
 export const drillCommand = defineCommand({
   usage: "[--kind KIND] [--group ID] [--svg FILE] [CONNECTION]",
   help: `drill injects one fault on the node that runs the stack, connects to the stack's
-address every 20 ms, and reports how long the outage lasted, and why. The fault is
-always reverted; if the connection to the node is lost, the node reverts it itself.
+address every 20 ms, and reports how long the outage lasted, and why. Each fault but
+fence is reverted; if the connection to the node is lost, the node reverts it itself.
 A drill is refused if Pacemaker's simulation shows that the stack would not survive.
 
   --kind KIND          standby: the node is put in standby (the default)
@@ -30,13 +30,17 @@ A drill is refused if Pacemaker's simulation shows that the stack would not surv
                        stop-node: Pacemaker and corosync are shut down cleanly
                        cut: corosync's traffic is dropped; refused if fencing is on,
                        or if the node would keep running alone (a two-node cluster)
+                       fence: Pacemaker fences the node, WHICH CUTS ITS POWER. The boot
+                       ids must show that this machine has restarted, and no other
+  --node NAME          the node to fence (default: the one that runs the stack)
   --group ID           the group or address to test (default: the only one)
   --client-port PORT   the port that the client connects to (default: 25)
   --no-greeting        does not wait for an SMTP greeting; for non-mail services
   --mail-to ADDRESS    sends test messages, and searches the queues for them
   --mail-from ADDRESS  their sender (default: the --mail-to address)
   --mails N            the number of messages, one every 250 ms (default: 20)
-  --seconds N          time limit for the failover, and for recovery (default: 120)
+  --seconds N          time limit for the failover, and for recovery (default: 120;
+                       for fence, which waits for a boot: 600)
   --svg FILE           draws a timeline of the drill
   --json               prints the report as JSON
 `,
@@ -44,6 +48,7 @@ A drill is refused if Pacemaker's simulation shows that the stack would not surv
     ...connectionOptions,
     json: { type: "boolean" },
     kind: { type: "string" },
+    node: { type: "string" },
     group: { type: "string" },
     "client-port": { type: "string" },
     "no-greeting": { type: "boolean" },
@@ -54,9 +59,10 @@ A drill is refused if Pacemaker's simulation shows that the stack would not surv
     svg: { type: "string" },
   },
   run: ({ values, output, cli }) => {
-    const { kind = "standby", json = false, group, svg } = values;
+    const { kind = "standby", json = false, group, node, svg } = values;
     if (!(drillKinds as readonly string[]).includes(kind))
       throw new UsageError(`--kind ${kind}: must be one of ${drillKinds.join(", ")}`);
+    if (node !== undefined && kind !== "fence") throw new UsageError("--node works only with --kind fence");
     const greets = values["no-greeting"] !== true;
     if (kind === "hang" && !greets)
       throw new UsageError("--kind hang does not work with --no-greeting: a hung service still accepts connections");
@@ -79,11 +85,12 @@ A drill is refused if Pacemaker's simulation shows that the stack would not surv
         {
           kind: kind as DrillKind,
           group,
+          node,
           port,
           json,
           svg,
           mail,
-          seconds: givenSeconds ?? scaleLimit(connection, 120),
+          seconds: givenSeconds ?? scaleLimit(connection, kind === "fence" ? 600 : 120),
           greets,
           allowsUncheckedHang: values.seconds !== undefined,
         },
@@ -106,5 +113,6 @@ async function runDrill(
   out(json ? `${JSON.stringify(drillReportToJson(report), undefined, 2)}\n` : formatDrillReport(report));
   // Write the SVG last. If its folder is missing, the report is already printed and the drill need not be repeated.
   if (svg !== undefined) writeText(svg, formatDrillSvg(report, probes));
+  if (report.fencing && !isFencingProven(report.fencing)) return 1;
   return report.noFailoverWithinMs === undefined && report.refusesMail === undefined ? 0 : 1;
 }

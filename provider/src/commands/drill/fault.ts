@@ -5,6 +5,9 @@ import { isServiceFault, type DrillKind } from "./report";
 import { scaleLimit, timeoutAdvice, type TimeoutScale } from "../../common/timeoutFactor";
 import type { DrillTarget } from "./target";
 
+/** The faults that a node injects into itself. */
+export type FaultKind = Exclude<DrillKind, "fence">;
+
 const prelude = `set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
 `;
@@ -40,7 +43,7 @@ interface FaultTarget extends TimeoutScale, Pick<DrillTarget, "node" | "unit" | 
 }
 
 /** Returns the shell command that reverts a fault on the affected node. It is harmless if the fault is not present. */
-export function revertFaultCommand(kind: DrillKind, target: FaultTarget): string {
+export function revertFaultCommand(kind: FaultKind, target: FaultTarget): string {
   const { node, unit, healthCheck } = target;
   switch (kind) {
     case "standby":
@@ -67,6 +70,10 @@ export function revertFaultCommand(kind: DrillKind, target: FaultTarget): string
       ].join(" && ");
   }
 }
+
+/** The script that starts the cluster on a node that has booted, unless systemd does that. */
+export const rejoinScript = (target: FaultTarget): string =>
+  `${prelude}systemctl is-enabled --quiet pacemaker.service || { ${revertFaultCommand("stop-node", target)}; }\n`;
 
 /**
  * Waits up to 20 s until the cluster has no actions left. In hot standby the address moves before the failed service has
@@ -114,7 +121,7 @@ function signalUnitCommand(signal: string, unit: string | undefined): string {
  * @param revertAfterSeconds The delay of the timer.
  */
 export function injectFaultScript(
-  kind: DrillKind,
+  kind: FaultKind,
   target: FaultTarget,
   drillId: string,
   revertAfterSeconds: number,
@@ -145,14 +152,14 @@ ${faultCommand(kind, target)}`,
 }
 
 /** Returns shell code that exits before any fault is injected if the node lacks a required tool. */
-function prerequisiteCheck(kind: DrillKind): string {
+function prerequisiteCheck(kind: FaultKind): string {
   return kind === "cut"
     ? `command -v nft >/dev/null || { echo "nft is not installed: run apt-get install nftables" >&2; exit 5; }`
     : "";
 }
 
 /** Returns the shell code that causes the fault itself. */
-function faultCommand(kind: DrillKind, { node, unit, instance }: FaultTarget): string {
+function faultCommand(kind: FaultKind, { node, unit, instance }: FaultTarget): string {
   switch (kind) {
     case "standby":
       return quoteArgv([
@@ -197,7 +204,7 @@ systemctl reset-failed ${drillName}.service 2>/dev/null || :`;
  * Returns the script that marks the drill as ended and reverts the fault. It cancels the node's timer only if the
  * revert succeeds.
  */
-export function endFaultScript(kind: DrillKind, target: FaultTarget, drillId: string): string {
+export function endFaultScript(kind: FaultKind, target: FaultTarget, drillId: string): string {
   return withDrillLock(
     target,
     `echo ${drillId} >&9

@@ -117,12 +117,12 @@ export async function assertDrillIsSafe(
       `fencing is on, and a reported failure of ${target.service} (the operation asyncmon) has on-fail=fence: that could power ${target.node} off`,
     );
   if (kind === "cut" && status.fencing)
-    refuse(`fencing is on, and would power ${target.node} off; to test fencing, unplug the node's network cable`);
+    refuse(`fencing is on, and would power ${target.node} off; to test fencing, use the drill "fence"`);
   if (kind === "stop-node" && isTrue(parsePlacement(cib.text).properties["shutdown-lock"]))
     refuse(
       `shutdown-lock is true: the resources on ${target.node} would wait for that node to return instead of failing over`,
     );
-  if (kind === "stop-node" || kind === "cut") {
+  if (kind === "stop-node" || kind === "cut" || kind === "fence") {
     const votes = await readVotes(clusterNode);
     const reason = explainQuorumLoss(votes, [target.node]);
     if (reason !== undefined) refuse(reason);

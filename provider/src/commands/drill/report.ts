@@ -4,7 +4,7 @@ import type { Outage } from "./outage";
 import type { Phase } from "./phases";
 
 /** The faults that a drill can inject: the values of `--kind`. */
-export const drillKinds = ["standby", "kill", "hang", "stop-node", "cut"] as const;
+export const drillKinds = ["standby", "kill", "hang", "stop-node", "cut", "fence"] as const;
 export type DrillKind = (typeof drillKinds)[number];
 
 /** Whether the fault affects only the service. The other faults take the whole node out of service. */
@@ -46,6 +46,20 @@ export interface MailReport {
   readonly unread: readonly string[];
 }
 
+/** What the boot ids of the nodes show after a fencing. */
+export interface FencingReport {
+  /** The node that was fenced. */
+  readonly node: string;
+  readonly restarted: readonly string[];
+  readonly unchanged: readonly string[];
+  /** The nodes that did not answer within the time limit. */
+  readonly silent: readonly string[];
+}
+
+/** Whether the fenced machine has restarted, and no other. */
+export const isFencingProven = ({ node, restarted, silent }: FencingReport): boolean =>
+  restarted.length === 1 && restarted[0] === node && silent.length === 0;
+
 export interface DrillReport {
   readonly kind: DrillKind;
   readonly target: string;
@@ -76,6 +90,7 @@ export interface DrillReport {
   /** The longest time that a client which does not give up has waited for its answer, or for its failure. */
   readonly longestWaitMs: number;
   readonly mail?: MailReport | undefined;
+  readonly fencing?: FencingReport;
   /** The settings of this cluster that limit how long it takes to detect each kind of fault. */
   readonly bounds: {
     readonly monitorIntervalMs?: number | undefined;
@@ -110,7 +125,9 @@ const formatSeconds = (durationMs: number): string => `${(durationMs / 1000).toF
 
 /** Describes between which nodes the stack moved, or that it did not fail over, for the title of a report. */
 export function describeFailover(report: DrillReport): string {
-  const { from, to, noFailoverWithinMs } = report;
+  const { from, to, noFailoverWithinMs, fencing } = report;
+  if (fencing && !isFencingProven(fencing)) return `on ${from}: the fencing of ${fencing.node} is not proven`;
+  if (fencing && from === to) return `stays on ${from}`;
   return noFailoverWithinMs === undefined
     ? `from ${from} to ${to}`
     : `on ${from}: no failover within ${noFailoverWithinMs / 1000} s`;
@@ -128,12 +145,26 @@ export function formatDrillReport(report: DrillReport): string {
     ["sessions reset", String(report.sessionsReset)],
     ["longest wait of a client", formatSeconds(report.longestWaitMs)],
     ...(mail ? mailRows(mail) : []),
-    ...detectionRows(report),
+    ...(report.fencing ? fencingRows(report.fencing) : detectionRows(report)),
   ];
   return (
     `${kind}: ${target} (${address}:${port}) ${describeFailover(report)}\n` +
     formatTable(["", ""], rows).split("\n").slice(1).join("\n")
   );
+}
+
+function fencingRows(fencing: FencingReport): string[][] {
+  const { node, restarted, unchanged, silent } = fencing;
+  const advice = unchanged.includes(node)
+    ? `correct the address or the plug of ${node}, and reboot ${node}: Pacemaker takes it for fenced`
+    : "check the addresses, plugs and consoles of these machines. A slow boot needs more --seconds";
+  return [
+    ["fenced", node],
+    ["restarted (new boot id)", restarted.join(", ") || "none"],
+    ["kept running", unchanged.join(", ") || "none"],
+    ...(silent.length > 0 ? [["no answer", silent.join(", ")]] : []),
+    ...(isFencingProven(fencing) ? [] : [["what to do", advice]]),
+  ];
 }
 
 function mailRows(mail: MailReport): string[][] {

@@ -4,7 +4,7 @@ import type { ClusterReader } from "../../cluster/cibReader";
 import type { ClusterNode } from "../../cluster/nodes/clusterNode";
 import { findLongestOutage, type ClientProbe } from "./outage";
 import { parseFailoverLog, computeFailoverPhases, type FailoverLog } from "./phases";
-import { isServiceFault, type DrillReport, type DrillKind } from "./report";
+import { isFencingProven, isServiceFault, type DrillReport, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { deprioritizeNode, withNodeFailover, type NodeClient } from "../../cluster/nodes/nodeSet";
@@ -12,7 +12,7 @@ import type { Cib } from "../../model/cib";
 import { findNode } from "../../remotePostfix/queues";
 import { cleanUpResource } from "../../cluster/cleanUp";
 import { startDrillClient, type DrillClient, type DrillClientOptions } from "./client";
-import { awaitIdleScript, endFaultScript, injectFaultScript } from "./fault";
+import { awaitIdleScript, endFaultScript, injectFaultScript, rejoinScript, type FaultKind } from "./fault";
 import {
   inspectCrashReport,
   hasMainProcess,
@@ -25,11 +25,15 @@ import { assertNodesTakeMail, findRefusal } from "./intake";
 import { assertDrillIsSafe } from "./preflight";
 import { findDrillTarget, parseCorosyncTimeouts, type DrillTarget } from "./target";
 import { waitForDrillRecovery, requiredAnswerCount, waitForFailover, pollDrillCondition } from "./wait";
+import { fenceNode, findFenceRefusal, readMachines } from "./fence";
+import type { Observation } from "../../cluster/observation";
 
 export interface DrillOptions {
   readonly kind: DrillKind;
   /** The id of the group or address resource. May be omitted if the cluster has only one. */
   readonly group?: string | undefined;
+  /** The node that a `fence` drill fences. Default: the one that runs the stack. */
+  readonly node?: string | undefined;
   readonly port: number;
   /** Whether the client waits for a greeting ("220"). */
   readonly greets: boolean;
@@ -63,8 +67,12 @@ export async function performDrill(
   const { kind, port, greets, signal } = options;
   const { target, observation } = await findDrillTarget(session, options.group);
   const crashReport = kind === "kill" ? await inspectCrashReport(session, target) : undefined;
-  await assertDrillIsSafe(target, observation, { ...options, ...crashReport });
-  const faultNode = await findNode(session, target.node);
+  const { node = target.node } = options;
+  const refusal = kind === "fence" ? await findFenceRefusal(session, observation, node) : undefined;
+  if (refusal !== undefined)
+    throw new PacemakerError("conflict", `${target.id}: cannot run the drill "fence": ${refusal}. Nothing was done.`);
+  await assertDrillIsSafe({ ...target, node }, observation, { ...options, ...crashReport });
+  const faultNode = await findNode(session, node);
   if (isServiceFault(kind)) await assertUnitIsNotWrapper(kind, faultNode, target);
   await assertNodesTakeMail(session, kind, target, observation);
   const bounds = {
@@ -89,7 +97,10 @@ export async function performDrill(
       );
     if (signal.aborted) throw interruptedError(target);
     const drill: RunningDrill = { drillId, target, faultNode, client };
-    const outcome = await injectAndRevertFault(session, options, drill, observation.cib);
+    const outcome =
+      kind === "fence"
+        ? await fenceAndAwaitReturn(session, options, drill, observation)
+        : await injectAndRevertFault(session, { ...options, kind }, drill, observation.cib);
     if (signal.aborted) throw interruptedError(target);
     await client.stop();
     return { probes: client.probes, report: await buildReport(session, options, drill, outcome, bounds) };
@@ -112,12 +123,46 @@ interface FaultOutcome {
   /** The node that served clients after the fault. Undefined if there was no failover. */
   readonly servingNode: string | undefined;
   readonly refusesMail: DrillReport["refusesMail"];
+  readonly fencing?: DrillReport["fencing"];
+}
+
+/** Fences the node, and watches the failover while the machine boots, because the stack may move back afterwards. */
+async function fenceAndAwaitReturn(
+  session: ClusterReader,
+  options: DrillOptions,
+  { target: stack, faultNode, client }: RunningDrill,
+  observation: Observation,
+): Promise<FaultOutcome> {
+  const { node } = faultNode;
+  const target = { ...stack, node };
+  const machines = await readMachines(session, observation);
+  if (options.signal.aborted) throw interruptedError(target);
+  options.tell(`fencing ${node}, and waiting for it to boot`);
+  const faultAt = Date.now();
+  const watching = new AbortController();
+  const fenced = fenceNode(session, machines, node, options);
+  const failover = waitForFailover(session, target, client, faultAt, { ...options, signal: watching.signal });
+  failover.catch(() => undefined);
+  try {
+    const fencing = await fenced;
+    if (options.signal.aborted)
+      throw new PacemakerError("timeout", `${target.id}: the drill was interrupted. Check that ${node} boots.`);
+    if (!isFencingProven(fencing))
+      return { faultAt, revertedAt: Date.now(), servingNode: stack.node, refusesMail: undefined, fencing };
+    const servingNode = await failover;
+    const revertedAt = Date.now();
+    await runDrillScript(faultNode, "start the cluster", rejoinScript(target));
+    await waitForDrillRecovery(session, target, client, options.seconds);
+    return { faultAt, revertedAt, servingNode, refusesMail: await findRefusal(session, target), fencing };
+  } finally {
+    watching.abort();
+  }
 }
 
 /** Injects the fault, and waits for the failover. Even if that fails, it reverts the fault and waits for the recovery. */
 async function injectAndRevertFault(
   session: ClusterReader,
-  options: DrillOptions,
+  options: DrillOptions & { readonly kind: FaultKind },
   { drillId, target, faultNode, client }: RunningDrill,
   cib: Cib,
 ): Promise<FaultOutcome> {
@@ -177,7 +222,7 @@ async function buildReport(
   session: NodeClient,
   options: DrillOptions,
   { target, client }: RunningDrill,
-  { faultAt, revertedAt, servingNode, refusesMail }: FaultOutcome,
+  { faultAt, revertedAt, servingNode, refusesMail, fencing }: FaultOutcome,
   bounds: DrillReport["bounds"],
 ): Promise<DrillReport> {
   const { kind, port, seconds } = options;
@@ -206,6 +251,7 @@ async function buildReport(
     bounds,
     ...(noFailover && { noFailoverWithinMs: seconds * 1000 }),
     ...(refusesMail !== undefined && { refusesMail }),
+    ...(fencing && { fencing }),
     onReturn: findLongestOutage(client.probes, recoveryFrom),
     phases:
       outage && !noFailover

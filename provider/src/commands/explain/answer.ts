@@ -44,6 +44,7 @@ import {
 import { diagnoseUnguardedNodes } from "../../diagnosis/unguardedNodes";
 import { findStackMembers } from "../../postfix/stacks";
 import { formatTimestamp } from "../format/time";
+import { diagnoseFencing } from "../../diagnosis/fencing";
 
 /** The state of one resource, and the causes of that state. */
 export interface Answer<Cause = Diagnostic> {
@@ -156,6 +157,7 @@ export function explainResources(
     .flatMap(({ id }) => runnablePartsOf(inspection.evidence, id));
   const remarks = [
     ...clusterRemarks(inspection, running),
+    ...diagnoseFencing(inspection),
     ...diagnoseHealthChecks(inspection, healthChecks),
     ...diagnoseStandings(healthChecks),
     ...diagnoseUnguardedNodes(inspection, primitives),

@@ -57,7 +57,7 @@ export async function judge(
   const unknown = [...unread, ...describeOutcomes(explanation, "unknown")];
   if (unknown.length > 0) return checkResult("UNKNOWN", unknown);
   const weaknesses = [
-    ...describeRemarks(explanation, "network-fault"),
+    ...describeRemarks(explanation, "node-unclean", "unfenced-node", "fencing-failed", "network-fault"),
     ...explanation.smtp.flatMap(describeSmtpWarnings),
     ...describeRemarks(explanation, "mail-stalls", "mail-waits", "certificate-expiry", "unguarded-node"),
     ...describeRemarks(explanation, "stray-host", "outdated-files"),

@@ -28,6 +28,9 @@ import {
 } from "./probe";
 import { quoteOutput } from "../../common/toolOutput";
 import { serverUsesProgram, type PostfixTexts, type ServerUse } from "../servers/uses";
+import { describeDevices } from "../../fencing/agents";
+import { tryDevice, type DeviceTrial } from "../../fencing/trial";
+import { enabledFencingDevices } from "../../model/fencing";
 
 /** A node that could not be inspected, with the error that prevented it. */
 export interface UninspectedNode {
@@ -72,6 +75,18 @@ export async function collectLintEvidence(
   );
   const statusAfter = await readStatus(clusterNode);
   return { evidence: { ...clusterEvidence, nodes, status: withoutChangedResources(status, statusAfter) }, unseen };
+}
+
+/** Tries one device after the other, because several may share a power switch that allows one login at a time. */
+export async function tryFencingDevices(
+  session: ClusterReader,
+  { cib, placement, status, now }: LintEvidence,
+  mayLogIn: boolean,
+): Promise<DeviceTrial[]> {
+  const trials: DeviceTrial[] = [];
+  for (const device of await describeDevices(session, status, enabledFencingDevices(cib, placement, now)))
+    trials.push(await tryDevice(session, status, device, mayLogIn ? undefined : []));
+  return trials;
 }
 
 /**

@@ -1,7 +1,6 @@
 /** Lint rules for cluster-wide settings and node states: fencing, quorum, maintenance and standby. */
-import { isFencingDevice } from "../../model/cib";
-import { parseDuration } from "../../model/duration";
-import { describeMetaSource, resolveMeta, commandToRemoveMeta, unmanagingSettings } from "../../model/inherited";
+import { enabledFencingDevices, fencingDevices, isFencedByWatchdog, mayFence } from "../../model/fencing";
+import { describeMetaSource, commandToRemoveMeta, unmanagingSettings } from "../../model/inherited";
 import { isFalse, isTrue } from "../../model/placement";
 import { findProperty } from "../../model/propertyNames";
 import { missingVoteRemedy } from "../../model/votes";
@@ -11,7 +10,7 @@ export const clusterRules = {
   "no-fencing": (evidence) => {
     const { name, value: enabled } = fencingProperty(evidence);
     if (votingNodeNames(evidence).length < 2) return [];
-    const devices = allFencingDevices(evidence);
+    const devices = fencingDevices(evidence.cib);
     if (isFalse(enabled))
       return [
         {
@@ -22,7 +21,7 @@ export const clusterRules = {
           ...(devices.length > 0 ? { command: `pcs property set ${name}=true` } : { otherwise: fencingRemedy(name) }),
         },
       ];
-    if (enabledFencingDevices(evidence).length > 0 || isFencedByWatchdog(evidence)) return [];
+    if (enabledDevices(evidence).length > 0 || isFencedByWatchdog(evidence.placement)) return [];
     return devices.length > 0
       ? [
           {
@@ -42,13 +41,10 @@ export const clusterRules = {
 
   "unfenced-node": (evidence) => {
     const { value: enabled } = fencingProperty(evidence);
-    const hosts = enabledFencingDevices(evidence).map(fenceableNodes);
-    // If a device determines its targets dynamically, the CIB does not show which nodes it can fence.
-    if (isFalse(enabled) || hosts.length === 0 || hosts.includes(undefined)) return [];
-    if (isFencedByWatchdog(evidence)) return [];
-    const fenced = hosts.flatMap((names) => names ?? []);
+    const devices = enabledDevices(evidence);
+    if (isFalse(enabled) || devices.length === 0 || isFencedByWatchdog(evidence.placement)) return [];
     return votingNodeNames(evidence)
-      .filter((node) => !fenced.includes(node.toLowerCase()))
+      .filter((node) => !devices.some((device) => mayFence(device, node)))
       .map((node) => ({
         object: node,
         why: `No fencing device can fence ${node}: if it is lost, the cluster waits for it to be fenced, and starts nothing that may run there.`,
@@ -146,35 +142,7 @@ const fencingRemedy = (name: string): string =>
   `Declare a StonithDevice, and "${name}": true in ClusterProperties; or run "pcs stonith create", then "pcs property set ` +
   `${name}=true".`;
 
-const allFencingDevices = ({ cib }: LintEvidence) => [...cib.primitives.values()].filter(isFencingDevice);
-
-/** Returns the fencing devices that are not disabled. No node can use a disabled device. */
-const enabledFencingDevices = (evidence: LintEvidence) =>
-  allFencingDevices(evidence).filter(({ id }) => {
-    const { placement, now } = evidence;
-    const role = resolveMeta(placement, id, "target-role", now)?.value ?? "";
-    return !/^stopped$/i.test(role);
-  });
-
-/** Whether sbd's watchdog fences a node that is isolated. In that case the cluster needs no fencing device. */
-function isFencedByWatchdog({ placement }: LintEvidence): boolean {
-  const { properties } = placement;
-  const haveWatchdog = properties["have-watchdog"];
-  const timeout = findProperty(properties, "stonith-watchdog-timeout").value;
-  return isTrue(haveWatchdog) && (parseDuration(timeout ?? "0") ?? 1) > 0;
-}
-
-/**
- * Returns the lower-case names of the nodes that a fencing device can fence. Returns undefined if the device determines
- * them dynamically or accepts any node.
- */
-function fenceableNodes({ options }: ReturnType<typeof enabledFencingDevices>[number]): string[] | undefined {
-  const { pcmk_host_list: list, pcmk_host_map: map } = options;
-  const check = options.pcmk_host_check ?? "static-list";
-  if (check !== "static-list" || (list === undefined && map === undefined)) return undefined;
-  const mapped = (map ?? "").split(/[;\s]+/).map((entry) => entry.split(/[:=]/)[0]);
-  return [...(list ?? "").split(/[,;\s]+/), ...mapped].map((name) => (name ?? "").toLowerCase());
-}
+const enabledDevices = ({ cib, placement, now }: LintEvidence) => enabledFencingDevices(cib, placement, now);
 
 const noRecoveryPhrase = "Pacemaker neither restarts nor moves";
 

@@ -38,7 +38,7 @@ export async function recordCluster(
   const { survey } = cluster;
   const { spec, record, session } = survey;
   const { cib, status } = await observe(liveSession(cluster));
-  const hasDevice = [...cib.primitives.values()].some(isFencingDevice);
+  const hasDevice = session.program.declaresFencingDevice() || [...cib.primitives.values()].some(isFencingDevice);
   if (status.fencing && !hasDevice && !spec.watchdog && record?.membershipId === undefined)
     session.reporter.warn(
       spec.clusterName,

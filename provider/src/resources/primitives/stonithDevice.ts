@@ -1,19 +1,26 @@
 /** The StonithDevice resource type: a fencing device. */
 import { z } from "zod";
 import { assertOptionsMatchMetadata } from "../../preflight/metadata";
-import { observeShared } from "../../cluster/cibReader";
+import { observeRecent, observeShared } from "../../cluster/cibReader";
 import { sameValue } from "../../model/values";
 import { readOperations } from "../../plan/operations";
 import { readMetaState, type DeclaredPrimitive } from "../../plan/primitive";
 import type { StonithDeviceArgs, StonithDeviceOutputs } from "../../sdk/stonithDevice";
 import { objectSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
-import { asStrings, attributes, text } from "../../lifecycle/schema";
+import { asStrings, attributes, holdsUnknown, text } from "../../lifecycle/schema";
 import { operationsSchema, declaredOperations } from "./operationsSchema";
 import { hasRecordedReplacement } from "../../lifecycle/replacements";
 import { readOptions } from "./optionSpellings";
 import { primitiveLifecycle } from "./lifecycle";
 import { fencingDeviceNodes } from "../nodeInputs";
+import { declareDevice, reviewDevice, type TrialRequest } from "./stonithTrial";
+import { transact } from "../../cluster/transaction/transact";
+import { faultsOf } from "../../fencing/trial";
+import { fencingDeviceTraits } from "../../manifest/traits";
+import { planUnfencedNodes } from "../../marks/unfenced";
+import type { FencingDevice } from "../../model/fencing";
+import type { ClusterSession } from "../../session/clusterSession";
 
 const useHostsInput = 'use the input "hosts"';
 
@@ -45,6 +52,7 @@ const schema = inputsOf<StonithDeviceArgs>()({
     )
     .optional(),
   operations: operationsSchema.optional(),
+  failedStatus: z.literal("accept", { error: `must be "accept", or left out` }).optional(),
   ...objectSchema,
 });
 
@@ -75,6 +83,45 @@ export const stonithDevice = define<StonithDeviceOutputs>()({
   }),
 
   ...lifecycle,
+  traits: fencingDeviceTraits,
+
+  validate: async ({ session, inputs }) =>
+    session && !holdsUnknown(inputs) ? declareDevice(session, toDevice(inputs as Inputs)) : undefined,
+
+  // A replacement deletes the old device first, so the trial cannot wait for `apply`.
+  async preflight(request) {
+    await lifecycle.preflight(request);
+    await reviewDevice(request.session, toTrialRequest(request.inputs, request.previous));
+  },
+  preflightSeconds: 900,
+
+  async apply(request) {
+    const { session, inputs, previous } = request;
+    const trial = await reviewDevice(session, toTrialRequest(inputs, previous));
+    const applied = await lifecycle.apply(request);
+    // Pacemaker's monitor shows when a device that is down works again. A mark would outlast that.
+    const faults = trial && !trial.isDown ? faultsOf(trial).filter(({ isRoot }) => isRoot) : [];
+    const unproven = (previous?.unfencedNodes ?? []).filter(
+      (node) => !trial || trial.isDown || trial.unasked.includes(node),
+    );
+    const unfencedNodes = [...faults.map(({ node }) => node), ...unproven];
+    await markUnfencedNodes(session, inputs.resourceId, unfencedNodes);
+    return { ...applied, outputs: { ...applied.outputs, ...(unfencedNodes.length > 0 && { unfencedNodes }) } };
+  },
+
+  async awaitReady(request) {
+    const { session, inputs } = request;
+    const trial = await reviewDevice(session, toTrialRequest(inputs));
+    // An error would keep Pulumi from updating the resources that depend on the device.
+    return trial?.isDown && !inputs.rollback ? {} : lifecycle.awaitReady(request);
+  },
+
+  isUnfinished: ({ unfencedNodes }) => unfencedNodes !== undefined,
+
+  async delete(request) {
+    await lifecycle.delete(request);
+    await markUnfencedNodes(request.session, request.state.resourceId, []);
+  },
 
   requiredFiles: ({ agent }) => [`/usr/sbin/${String(agent)}`],
   nodeInputs: fencingDeviceNodes,
@@ -93,6 +140,23 @@ export const stonithDevice = define<StonithDeviceOutputs>()({
     };
   },
 });
+
+async function markUnfencedNodes(session: ClusterSession, id: string, nodes: readonly string[]): Promise<void> {
+  if (planUnfencedNodes((await observeRecent(session)).cib, id, nodes).length === 0) return;
+  await transact(session, `record the nodes that ${id} cannot fence`, ({ cib }) => planUnfencedNodes(cib, id, nodes));
+}
+
+function toDevice(inputs: Inputs): FencingDevice {
+  return { id: inputs.resourceId, agent: `stonith:${inputs.agent}`, options: optionsWithHosts(inputs) };
+}
+
+function toTrialRequest(inputs: Inputs, previous?: Inputs): TrialRequest {
+  return {
+    device: toDevice(inputs),
+    previousId: previous?.resourceId,
+    acceptsFailure: inputs.failedStatus === "accept",
+  };
+}
 
 function toDeclaredPrimitive(inputs: Inputs): DeclaredPrimitive {
   return {

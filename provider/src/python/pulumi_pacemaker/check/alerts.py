@@ -5,8 +5,10 @@ Nothing in the cluster depends on this attribute. contrib/prometheus/mail.rules.
 
 import contextlib
 import os
+import re
 import syslog
 from typing import Callable, List, Optional
+from xml.etree.ElementTree import Element
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.log import log_exception
@@ -35,6 +37,21 @@ def has_stuck_mail(folder: Optional[str], cache: Cache) -> bool:
     survey = Survey(read_configuration(folder), PATIENCE_SECONDS)
     waiting = waiting_mail(survey.settings, True) if is_passive(survey) else None
     return bool(waiting and (waiting["stuck"] or waiting["overdueSeconds"] >= PATIENCE_SECONDS)) or any(survey.stalls())
+
+
+def lacks_fencing_device(cib: Element, node: str) -> bool:
+    """Whether each device names its nodes, and none this one. An exporter does not show the options of a device."""
+
+    def may_fence(device: Element) -> bool:
+        options = cluster.options_of(device)
+        names = re.findall(r"[^\s,;]+", options.get("pcmk_host_list", ""))
+        names += re.findall(r"([^\s;:=]+)[:=]", options.get("pcmk_host_map", ""))
+        is_static = options.get("pcmk_host_check", "static-list") == "static-list"
+        return not (names and is_static) or node.lower() in map(str.lower, names)
+
+    devices = cib.findall("configuration/resources//primitive[@class='stonith']")
+    has_watchdog = cib.findall("configuration/crm_config//nvpair[@name='have-watchdog'][@value='true']")
+    return bool(devices) and not has_watchdog and not any(map(may_fence, devices))
 
 
 def publish_later(check: str, node: str, published: str, find: Callable[[], List[str]]) -> None:

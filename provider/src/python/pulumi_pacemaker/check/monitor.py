@@ -128,6 +128,7 @@ class Monitor:
         facts = self.stepper.facts
         found = {
             "no-standby": facts.has_address() and not situation_of(facts).has_standby(),
+            "no-fencing": alerts.lacks_fencing_device(self.stepper.status.cib, self.node),
             "stuck-mail": alerts.has_stuck_mail(folder_of(self.attempts.unit(), self.cache), self.cache),
         }
         return [word for word, applies in found.items() if applies]

@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { diagnoseFencing } from "../../provider/src/diagnosis/fencing";
+import { parseSimulatedStatus } from "../../provider/src/model/simulatedStatus";
+import { parseStatus } from "../../provider/src/model/status";
+import { device, evidence, primitive, type Given } from "../lint/given";
+
+/** @param more further elements of crm_mon's output */
+function remarks(given: Given, more = "", unclean = "") {
+  const { cib, placement, now } = evidence(given);
+  const nodes = `<nodes>${cib.nodes.map((name) => `<node name="${name}" online="${name !== unclean}" unclean="${name === unclean}"/>`).join("")}</nodes>`;
+  const options = `<cluster_options stonith-enabled="${placement.properties["stonith-enabled"]}"/>`;
+  const status = parseStatus(`<pacemaker-result><summary>${options}</summary>${nodes}${more}</pacemaker-result>`);
+  const simulated = parseSimulatedStatus(
+    `<pacemaker-result><cluster_status>${nodes}</cluster_status><actions/></pacemaker-result>`,
+  );
+  const found = diagnoseFencing({ from: "node-01", cib, status, history: [], evidence: { placement, simulated, now } });
+  return found.map(({ text }) => text).join("\n");
+}
+
+const two = device({ pcmk_host_list: "node-01 node-02" });
+const bmc = (values = {}) =>
+  primitive("bmc", "stonith:fence_ipmilan", { options: { pcmk_host_list: "node-03" }, values });
+const failure = '<failures><failure op_key="bmc_start_0" task="start" node="node-01"/></failures>';
+const watchdog = { "have-watchdog": "true", "stonith-watchdog-timeout": "30s" };
+const history = (...results: string[]) =>
+  `<fence_history>${results.map((status, index) => `<fence_event action="reboot" target="node-03" status="${status}" completed="2026-06-01 00:00:${10 + index}Z"/>`).join("")}</fence_history>`;
+
+test("a node that no device names is reported, unless it has a watchdog or fencing is off", () => {
+  assert.match(remarks({ resources: two }), /^node-03 could not be fenced now, because no fencing device names it.*$/);
+  assert.equal(remarks({ resources: two, properties: watchdog }), "");
+  assert.equal(remarks({ resources: two, properties: { "stonith-enabled": "false" } }), "");
+});
+
+test("a failed device counts until it runs again, and only if the node has no other", () => {
+  const resources = two + bmc();
+  assert.equal(remarks({ resources }, failure), "node-03 could not be fenced now, because bmc has failed");
+  assert.match(remarks({ resources, properties: watchdog }, failure), /^node-03 could be fenced only by its watchdog/);
+  assert.equal(remarks({ resources }, `${failure}<resources><resource id="bmc" role="Started"/></resources>`), "");
+  assert.equal(remarks({ resources: device() + bmc() }, failure), "");
+});
+
+test("a disabled device and an unknown plug are reported", () => {
+  assert.match(remarks({ resources: two + bmc({ "target-role": "Stopped" }) }), /^node-03 .* bmc is disabled$/);
+  assert.match(remarks({ attributes: { "node-02": { "pulumi-unfenced-power": "true" } } }), /^node-02 could not .*$/);
+});
+
+test("a fencing level needs all its devices", () => {
+  const withLevels = (...levels: string[]) => {
+    const xml = levels.map(
+      (devices, index) =>
+        `<fencing-level id="l${index}" index="${index + 1}" target-pattern="3$" devices="${devices}"/>`,
+    );
+    return remarks(
+      { resources: device() + bmc(), more: `<fencing-topology>${xml.join("")}</fencing-topology>` },
+      failure,
+    );
+  };
+  assert.match(withLevels("power,bmc"), /^node-03 .* bmc has failed$/);
+  assert.equal(withLevels("bmc", "power"), "");
+});
+
+test("a failed fencing counts until one succeeds", () => {
+  assert.equal(remarks({}, history("success", "failed")), "the last attempt to fence node-03 has failed");
+  assert.equal(remarks({}, history("failed", "success")), "");
+});
+
+test("Pacemaker has given up only after the last attempt", () => {
+  const after = (count: number, ...more: string[]) =>
+    remarks({}, history(...Array<string>(count).fill("failed"), ...more), "node-03");
+  assert.match(
+    after(10),
+    /^node-03 has to be fenced first.*\nPacemaker gave up fencing node-03 after 10 failed attempts$/,
+  );
+  assert.match(after(9), /still tries/);
+  assert.match(after(10, "pending"), /still tries/);
+});
