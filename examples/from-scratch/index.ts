@@ -1,18 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as pacemaker from "pulumi-pacemaker";
 import { fastTakeover } from "./fastTakeover";
-
-interface Fencing {
-  /** The package that has the agent, such as "fence-agents". */
-  package: string;
-  agent: string;
-  options: Record<string, string | number | boolean>;
-  /** By node: its plug, or its id at the cloud provider. */
-  plugs: Record<string, string | number>;
-}
+import { declareDevices, type Fencing } from "./fencing";
 
 const config = new pulumi.Config();
 const device = config.getBoolean("withoutFencing") ? undefined : config.requireObject<Fencing>("fencing");
+const watchdog = config.getObject<boolean | pacemaker.WatchdogArgs>("watchdog");
 const fast = config.getBoolean("fastTakeover") ? fastTakeover : undefined;
 const packages = config.getObject<string[]>("packages") ?? [];
 const main = config.getObject<Record<string, string>>("postfix");
@@ -22,17 +15,13 @@ const tls = config.getSecretObject<{ key: string; cert: string }>("tls");
 const cluster = new pacemaker.Cluster("mail", {
   trustOnFirstUse: true,
   packages: ["postfix", "nftables", ...(device ? [device.package] : []), ...packages],
+  watchdog: watchdog === true ? {} : watchdog || undefined,
   ...fast?.cluster,
 });
 const { connection } = cluster;
 
 const fencing = device
-  ? new pacemaker.StonithDevice("power", {
-      connection,
-      agent: device.agent,
-      options: pulumi.secret(device.options),
-      hosts: device.plugs,
-    })
+  ? declareDevices(cluster, device, Boolean(watchdog))
   : new pacemaker.ClusterProperties("no-fencing", {
       connection,
       properties: { "stonith-enabled": false },
@@ -44,6 +33,7 @@ const smtp = new pacemaker.SmtpStack(
     connection,
     ip: config.require("ip"),
     cidrNetmask: config.requireNumber("cidrNetmask"),
+    standby: config.get<"cold" | "hot">("standby"),
     healthCheck: { acceptsMail: true, network: true },
     gracePeriod: "10s",
     autoDrain: true,

@@ -6,7 +6,8 @@ import { mirrorAmong } from "../../lab/base";
 import { run } from "../../lab/command";
 import { withLock } from "../../lab/lock";
 import { cacheRoot, nodePaths } from "../../lab/paths";
-import { bareRecipe, packageSource } from "../../lab/recipes";
+import { bareRecipe, packageSource, virtualRecipe } from "../../lab/recipes";
+import { overSsh } from "../../lab/ssh";
 
 const timeoutMs = 600_000;
 
@@ -49,12 +50,30 @@ async function cachedFolder(suite: Suite, base: string, names: readonly string[]
   return folder;
 }
 
+/** Unpacks packages into a folder, with the dependencies that the base of a cluster node lacks. */
+export async function unpackPackages(suite: Suite, names: readonly string[], target: string): Promise<void> {
+  const folder = await cachedFolder(suite, basePath(suite), names);
+  for (const file of readdirSync(folder).filter((name) => name.endsWith(".deb")))
+    await run(["dpkg-deb", "--extract", join(folder, file), target]);
+}
+
 /** Adds packages to the package source of a bare machine, and installs none. */
 export async function offerPackages(lab: Lab, node: string, names: readonly string[]): Promise<void> {
-  const folder = await cachedFolder(lab.suite, basePath(lab.suite, bareRecipe), names);
+  const isVirtual = lab.nodes.some((one) => one.name === node && one.isVirtual);
+  const folder = await cachedFolder(lab.suite, basePath(lab.suite, isVirtual ? virtualRecipe : bareRecipe), names);
+  const source = join(nodePaths(lab.name, node).root, packageSource);
   // apt would read the escaped colon of an epoch as part of a URI.
   for (const file of readdirSync(folder).filter((name) => name.endsWith(".deb")))
-    cpSync(join(folder, file), join(nodePaths(lab.name, node).root, packageSource, "more", file.replace("%3a", "_")));
+    cpSync(join(folder, file), join(source, "more", file.replace("%3a", "_")));
+  // The disk of a virtual machine is a copy of that root.
+  if (isVirtual)
+    await run([
+      "sh",
+      "-c",
+      'tar -c -C "$0" more | "$@"',
+      source,
+      ...overSsh(lab, node, ["tar", "-x", "-C", packageSource]),
+    ]);
   const script = `cd ${packageSource}; apt-ftparchive packages more >>Packages; apt-get update`;
   const { code, stderr } = await execOnNode(lab, node, ["/bin/sh", "-ec", script], { timeoutMs });
   if (code !== 0) throw new Error(`The package source of ${node} could not be extended: ${stderr}`);

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import manifest from "../../package.json";
-import { fingerprints, gitUrl, install, run, tarball } from "../package/install";
+import { fingerprints, gitUrl, install, run, tarball } from "../../harness/install";
 import {
   configuration,
   copyModules,

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { basename, join, posix } from "node:path";
 import { before, test } from "node:test";
 import { REPO } from "../../harness/places";
-import { run, workingTreeFiles } from "./install";
+import { run, workingTreeFiles } from "../../harness/install";
 
 const read = (path: string) => readFileSync(join(REPO, path), "utf8");
 

@@ -1,14 +1,21 @@
-/** Each command of docs/production.md in its order, with the packed package, certbot, pebble and Prometheus. */
+/** Each command of docs/production.md in its order, with the packed package, certbot, pebble, Prometheus and BMCs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { banner, freshMachines, onlyOn } from "../../../harness/cluster";
+import { banner, eventually, freshMachines, onlyOn } from "../../../harness/cluster";
 import { underLoad } from "../../../harness/delivery/load";
 import { recipient } from "../../../harness/delivery/stack";
 import { missingAfter, startRelay } from "../../../harness/mail/relay";
-import { prepareLabs, startNode, stopNode, type Lab } from "../../../lab";
-import { waitUntil } from "../../../lab/wait";
-import { adminHost, Guide, monitoringHost, nodes, prepareMachines, runOn } from "./guide";
-import { startPebble } from "./pebble";
+import { prepareLabs, type Lab } from "../../../lab";
+import { Bmcs } from "../../../harness/fencing/bmcs";
+import {
+  awaitAlerts,
+  issuedSerial,
+  readAlerts,
+  serialCommand,
+  servedSerial,
+} from "../../../harness/production/observe";
+import { adminHost, Guide, monitoringHost, nodes, prepareMachines, runOn } from "../../../harness/production/guide";
+import { startPebble } from "../../../harness/production/pebble";
 import { assertPreviews, changesNodes, commonChanges, host, set, type Change } from "./previews";
 import { quoteArgv } from "../../../provider/src/common/quote";
 
@@ -18,38 +25,22 @@ async function activeNode(lab: Lab, asked = "node-01"): Promise<string> {
 
 /** Asserts that each node has certbot's certificate, and that clients get it. Returns its serial number. */
 async function deployedSerial(lab: Lab): Promise<string> {
-  const serial = "openssl x509 -noout -serial";
-  const issued = await runOn(lab, adminHost, `${serial} </etc/letsencrypt/live/mail.example.org/cert.pem`);
-  for (const node of nodes) assert.equal(await runOn(lab, node, `${serial} </etc/postfix/smtpd-cert.pem`), issued);
-  const client = `openssl s_client -starttls smtp -connect ${lab.floatingAddress}:25 </dev/null 2>/dev/null`;
-  assert.equal(await runOn(lab, adminHost, `${client} | ${serial}`), issued);
+  const issued = await issuedSerial(lab);
+  for (const node of nodes)
+    assert.equal(await runOn(lab, node, `${serialCommand} </etc/postfix/smtpd-cert.pem`), issued);
+  assert.equal(await servedSerial(lab), issued);
   return issued;
-}
-
-/** Waits until Prometheus has scraped all four targets, and exactly these alerts fire. */
-async function awaitAlerts(lab: Lab, ...expected: string[]): Promise<void> {
-  const query = `promtool query instant -o json http://localhost:9090 'ALERTS{alertstate="firing"} and on () count(up) == 4 or absent(count(up) == 4)'`;
-  const look = async (): Promise<string | undefined> => {
-    const series = JSON.parse(await runOn(lab, monitoringHost, query)) as { metric: Record<string, string> }[];
-    const firing = series
-      .map(({ metric: { alertname = "no data", node } }) => (node ? `${alertname} on ${node}` : alertname))
-      .sort()
-      .join(", ");
-    return firing === expected.toSorted().join(", ") ? undefined : `it has [${firing}]`;
-  };
-  await waitUntil(`Prometheus to fire [${expected.join(", ")}]`, () => look().catch(String), {
-    timeoutMs: 360_000,
-    intervalMs: 3000,
-  });
 }
 
 const changes: Record<string, Change> = {
   ...commonChanges,
   "fencing.package": [set("fencing.package", "sudo"), changesNodes],
   "fencing.agent": [set("fencing.agent", "fence_missing"), /fence_missing/],
-  "fencing.options": [set("fencing.options.switch", "192.0.2.8"), /power .*its options is a secret/s],
-  "fencing.plugs": [set('fencing.plugs["node-01"]', "4"), /power +changed/],
-  withoutFencing: [set("withoutFencing", "true"), /power +deleted/],
+  "fencing.options": [set("fencing.options.power_wait", "3"), /bmc-node-01 .*its options is a secret/s],
+  "fencing.bmcs": [set('fencing.bmcs["node-01"].password', "mistyped"), /The present device bmc-node-01 works/],
+  "fencing.plugs": [set('fencing.plugs["node-01"]', "4"), /either fencing.bmcs or fencing.plugs/],
+  watchdog: [set("watchdog", "true"), /no usable watchdog/],
+  withoutFencing: [set("withoutFencing", "true"), /bmc-node-01 +deleted/],
   fastTakeover: [set("fastTakeover", "true"), /fast-takeover/],
   "another host": [set(host(3), "192.0.2.15"), changesNodes],
   "a replaced host": [set(host(0), "192.0.2.15"), changesNodes],
@@ -66,6 +57,8 @@ for (const suite of onlyOn("bookworm"))
     const lab = await freshMachines(t, suite, "bare", 5);
     await prepareMachines(lab);
     const guide = new Guide(lab);
+    const bmcs = await Bmcs.start(lab, nodes);
+    t.after(() => bmcs.stop());
     let relay = await startRelay(lab);
     t.after(() => relay.stop());
 
@@ -76,9 +69,14 @@ for (const suite of onlyOn("bookworm"))
     }
 
     await guide.makeProject();
-    const configure = [1, 2, 3].map(() => guide.take("Configure the stack")).join("");
+    const configure = guide
+      .section("Configure the stack")
+      .map(() => guide.take("Configure the stack"))
+      .join("");
     await guide.run(configure);
-    assert.match(await guide.follow("Deploy"), /^PACEMAKER OK - /m);
+    const deployed = await guide.follow("Deploy");
+    assert.match(deployed, /^PACEMAKER OK - /m);
+    assert.doesNotMatch(deployed, /no fencing device|could not fence|was not tried/);
 
     await assertPreviews(t, changes, (change) =>
       guide.run(`cp Pulumi.prod.yaml ~/saved.yaml; ${quoteArgv(["pulumi", "config", ...change])}
@@ -150,38 +148,66 @@ for (const suite of onlyOn("bookworm"))
       await awaitAlerts(lab);
     });
 
+    await t.test("a BMC that is away is reported, and its device starts again by itself", async () => {
+      await bmcs.fail("node-02");
+      await awaitAlerts(lab, "MailFencingFails on bmc-node-02");
+      await runOn(lab, "node-01", "crm_resource --wait");
+      assert.match(await guide.run(`${check} || :`), /WARNING - node-02 could not be fenced now/);
+      await bmcs.repair("node-02");
+      await awaitAlerts(lab);
+      assert.match(await guide.run(check), /^PACEMAKER OK/m);
+    });
+
     await t.test("the drill and an update move the stack, and no client sees an error", async () => {
       const before = await activeNode(lab);
       await guide.follow("The first drill");
+      assert.notEqual(await activeNode(lab), before);
+      const reports = await guide.follow("The first drill");
+      assert.deepEqual(reports.match(/(?<=^restarted \(new boot id\) +)\S.*/gm), nodes);
+      assert.deepEqual(bmcs.power.switchedOff, nodes);
       const active = await activeNode(lab);
-      assert.notEqual(active, before);
       await withoutErrors(async () => {
         const begin = guide.take("Monthly updates");
         await guide.run(begin, active);
-        assert.match(await guide.run(begin, before), new RegExp(`^ *<node name="${active}".*>\n$`));
+        assert.match(
+          await guide.run(
+            begin,
+            nodes.find((node) => node !== active),
+          ),
+          new RegExp(`^ *<node name="${active}".*>\n$`),
+        );
         await guide.follow("Monthly updates", active);
       });
       assert.notEqual(await activeNode(lab), active);
     });
 
-    await t.test("a dead node is fenced and reported, and another one takes mail", async () => {
-      const dead = await activeNode(lab);
-      const other = nodes.find((node) => node !== dead)!;
-      await stopNode(lab, dead);
-      await awaitAlerts(lab, "MailNoStandby", "MailNotWatched");
-      await runOn(lab, other, "crm_resource --wait");
-      assert.match(await runOn(lab, other, "pcs stonith history"), new RegExp(`reboot of ${dead} successful`));
-      assert.match(await banner(lab), /^220 mail\.example\.org/);
+    await t.test(
+      "a node that dies with its BMC is reported, and another one takes mail once that is confirmed",
+      async () => {
+        const dead = await activeNode(lab);
+        const other = nodes.find((node) => node !== dead)!;
+        await Promise.all([bmcs.fail(dead), bmcs.power.off(dead)]);
+        await eventually(
+          "the alert",
+          async () => (await readAlerts(lab)).includes(`MailNodeUnclean on ${dead}`) || undefined,
+          120,
+        );
+        assert.match(await guide.run(`${check} || :`), new RegExp(`CRITICAL - .*${dead} has to be fenced first`));
+        await runOn(lab, other, `stonith_admin --confirm ${dead}`);
+        await awaitAlerts(lab, "MailNoStandby", "MailNotWatched", `MailFencingFails on bmc-${dead}`);
+        assert.match(await banner(lab), /^220 mail\.example\.org/);
 
-      const renewal = await guide.run("certbot renew --force-renewal --no-random-sleep-on-renew");
-      assert.match(renewal, new RegExp(`error code 1.*The new certificate has not reached ${dead}`, "s"));
-      await startNode(lab, dead);
-      await awaitAlerts(lab, `MailNodeOutdated on ${dead}`);
-      assert.match(await guide.run(`${check} || :`), new RegExp(`WARNING - ${dead} lacks the current files`));
-      await guide.run(update);
-      await deployedSerial(lab);
-      await awaitAlerts(lab);
-    });
+        const renewal = await guide.run("certbot renew --force-renewal --no-random-sleep-on-renew");
+        assert.match(renewal, new RegExp(`error code 1.*The new certificate has not reached ${dead}`, "s"));
+        await bmcs.repair(dead);
+        await bmcs.power.on(dead);
+        await awaitAlerts(lab, `MailNodeOutdated on ${dead}`);
+        assert.match(await guide.run(`${check} || :`), new RegExp(`WARNING - ${dead} lacks the current files`));
+        await guide.run(update);
+        await deployedSerial(lab);
+        await awaitAlerts(lab);
+      },
+    );
 
     await t.test("a new state and passphrase take the running relay over", async () => {
       const running = () => Promise.all(nodes.map((node) => runOn(lab, node, "pidof corosync master")));

@@ -1,32 +1,34 @@
 /** Runs the commands of docs/production.md on a lab: three nodes, an admin host and a monitoring host. */
 import assert from "node:assert/strict";
-import { cpSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { fenceAgent, installFenceAgent } from "../../../harness/cluster/fenceAgent";
-import { offerPackages } from "../../../harness/cluster/packages";
-import { relayHost } from "../../../harness/mail/relay";
-import { ensurePulumi } from "../../../harness/pulumiCli";
-import { execOnNode, type Lab } from "../../../lab";
-import { nodePaths } from "../../../lab/paths";
-import { read } from "../../docs/pages";
-import { run, tarball } from "../../package/install";
+import { bmcLogin, ipmiPackages } from "../fencing/bmcs";
+import { offerPackages } from "../cluster/packages";
+import { relayHost } from "../mail/relay";
+import { ensurePulumi } from "../pulumiCli";
+import { execOnNode, type Lab } from "../../lab";
+import { nodePaths } from "../../lab/paths";
+import { REPO } from "../places";
+import { run, tarball } from "../install";
 
 export const nodes = ["node-01", "node-02", "node-03"];
 export const adminHost = "node-04";
 export const monitoringHost = "node-05";
 
-/** What a reader replaces or answers. The lab's fence agent stands in for the power switch. */
+/** What a reader replaces or answers. */
 const replacements: [string | RegExp, string][] = [
   ["PATH/TO", ".."],
   ["[relay.example.org]:25", relayHost],
-  ["fence-agents", "openssh-client"],
-  ["fence_apc_snmp", fenceAgent.name],
-  ["fencing.options.ip", "fencing.options.switch"],
-  ["fencing.options.community", `fencing.options.password ${fenceAgent.password}`],
-  [/(plugs\["(.*)"\]') \d/g, "$1 $2"],
+  ["fencing.options.password", `$& ${bmcLogin.password}`],
+  // The simulator does not tell ipmitool its cipher suites.
+  ["fencing.options.lanplus true", "$&; pulumi config set --path fencing.options.cipher 3"],
+  // In a container, sbd would reset the host.
+  ["watchdog true", "watchdog false"],
   [/^ *pulumi up/gm, "npx pulumi-pacemaker preview\n$&"],
   [/pulumi (up|destroy)|apt-get (install|upgrade)/g, "$& --yes"],
 ];
+
+const fillIn = (block: string): string => replacements.reduce((text, [from, to]) => text.replaceAll(from, to), block);
 
 export const pathOn = (lab: Lab, host: string, path: string): string => join(nodePaths(lab.name, host).root, path);
 
@@ -39,7 +41,7 @@ export async function runOn(lab: Lab, host: string, script: string): Promise<str
 
 export class Guide {
   /** The blocks of commands that have not run yet. */
-  readonly blocks = read("docs/production.md")
+  readonly blocks = readFileSync(join(REPO, "docs/production.md"), "utf8")
     .split(/^#+ /m)
     .flatMap((section) =>
       [...section.matchAll(/(^ {4}.*\n)+/gm)].map(([text]) => ({ heading: section.split("\n")[0], text })),
@@ -51,7 +53,12 @@ export class Guide {
   take(heading: string): string {
     const block = this.blocks.shift();
     assert.equal(block?.heading, heading);
-    return replacements.reduce((text, [from, to]) => text.replaceAll(from, to), block.text);
+    return fillIn(block.text);
+  }
+
+  /** Returns the blocks below this heading that have not been taken. */
+  section(heading: string): string[] {
+    return this.blocks.filter((block) => block.heading === heading).map(({ text }) => fillIn(text));
   }
 
   /** Runs the next block with the variables that the earlier ones have exported on that host. */
@@ -70,11 +77,13 @@ export class Guide {
   }
 }
 
+export const offerNodePackages = (lab: Lab, node: string): Promise<void> =>
+  offerPackages(lab, node, ["prometheus-hacluster-exporter", ...ipmiPackages]);
+
 /** Gives the machines what the guide lists as needed, and a source for its packages. */
 export async function prepareMachines(lab: Lab): Promise<void> {
   const onAdminHost = (path: string): string => pathOn(lab, adminHost, path);
-  await installFenceAgent({ ...lab, nodes: lab.nodes.filter(({ name }) => nodes.includes(name)) });
-  for (const node of nodes) await offerPackages(lab, node, ["prometheus-hacluster-exporter", "snmp"]);
+  for (const node of nodes) await offerNodePackages(lab, node);
   await offerPackages(lab, adminHost, ["certbot", "pebble", "curl"]);
   await offerPackages(lab, monitoringHost, ["prometheus", "prometheus-blackbox-exporter"]);
 

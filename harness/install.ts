@@ -5,8 +5,8 @@ import { cpSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, wr
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import manifest from "../../package.json";
-import { REPO } from "../../harness/places";
+import manifest from "../package.json";
+import { REPO } from "./places";
 
 /** Runs a program in a folder and returns its standard output. */
 export async function run(cwd: string, program: string, ...args: string[]): Promise<string> {

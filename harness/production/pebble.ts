@@ -1,7 +1,7 @@
 /** A certificate authority and a DNS provider for certbot, on the loopback interface of the admin host. */
 import { appendFileSync, writeFileSync } from "node:fs";
-import { eventually } from "../../../harness/cluster";
-import type { Lab } from "../../../lab";
+import { eventually } from "../cluster";
+import type { Lab } from "../../lab";
 import { adminHost, pathOn, runOn } from "./guide";
 
 const directory = "https://127.0.0.1:14000/dir";
