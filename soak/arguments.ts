@@ -7,7 +7,7 @@ import { faultKinds, type FaultKind } from "./chaos/faults";
 export const parts = ["chaos", "properties", "preview", "mail", "gateway", "corosync", "machines"] as const;
 export type Part = (typeof parts)[number];
 
-const mailKinds = ["network", "delivery", "intake"] as const;
+const mailKinds = ["network", "delivery", "intake", "operations"] as const;
 
 export interface SoakOptions {
   readonly help: boolean;
@@ -43,7 +43,9 @@ mail         composes configurations of Postfix and draws faults from them, cold
              remote clients, the check may not move the address from a node that takes mail, and no message may be lost.
              Its delivery rounds draw planned moves, power cuts and faults of the delivery under ten clients. No client may
              see an error in a planned move, and each accepted message must reach a relay. Its network rounds draw a link,
-             a port, a route or an address that fails. A client behind a router must be served whenever a node could do so
+             a port, a route or an address that fails. A client behind a router must be served whenever a node could do so.
+             Its operations rounds follow docs/production.md, and draw routine steps and an outage. If the alerts or the
+             check then claim a standby, a client must be served after a power cut of the active node
 gateway      submits mail to examples/mail-gateway, cold and then hot, through each kind of failover and a killed milter. No
              message may be lost or delivered unfiltered, and none may be unsigned unless the milter was killed
 corosync     changes the options, the nodes and the quorum device of a Cluster, in valid and invalid ways. After each "up" the
@@ -55,14 +57,14 @@ scenarios    runs the test files of soak/scenarios, which are too long or too he
   --seed N       the random seed: the same seed gives the same rounds (a new one, which is printed)
   --rounds N     the number of rounds (100; mail, corosync, machines: 20)
   --from K       the first round: with --rounds 1, only that round is repeated (1)
-  --suite NAME   bookworm or trixie (bookworm; preview, mail, gateway, machines: both)
+  --suite NAME   bookworm or trixie (bookworm; preview, gateway, machines, mail without operations: both)
   --standby KIND mail, gateway: only cold or only hot (both)
-  --only KIND    mail: only the network, delivery or intake rounds (all)
+  --only KIND    mail: only the network, delivery, intake or operations rounds (the first three)
   --messages N   gateway: the minimum number of messages for each fault (200)
   --path PATH    properties: the path that fast-check printed for a failed case
   --fault NAME   chaos: only this fault; may be repeated (all: ${faultKinds.join(", ")})
   --quick        chaos: one short fault in each round
-  --lab NAME     use this lab and leave it up, instead of one of its own (not for corosync)
+  --lab NAME     use this lab and leave it up, instead of one of its own (not for corosync and operations)
   --keep         leave the lab up
   --log FILE     chaos, preview, corosync: the log file, with a line of JSON for each round
                  (soak-PART-SEED.log in the system's folder for temporary files)`;
@@ -90,7 +92,7 @@ export function parseArguments(words: readonly string[]): SoakOptions {
   });
   const part = parts.find((name) => name === positionals[0]);
   if (!values.help && (!part || positionals.length > 1)) throw new Error(`Specify one of ${parts.join(", ")}.`);
-  if (part === "corosync" && values.lab !== undefined)
+  if ((part === "corosync" || values.only === "operations") && values.lab !== undefined)
     throw new Error(`The ${part} soak needs new machines, so it cannot use --lab.`);
   const suite = suites.find((name) => name === values.suite);
   if (values.suite !== undefined && !suite) throw new Error(`"${values.suite}" is not a suite.`);
@@ -101,7 +103,7 @@ export function parseArguments(words: readonly string[]): SoakOptions {
     throw new Error(`--standby takes cold or hot, not "${values.standby}".`);
   const only = mailKinds.find((name) => name === values.only);
   if (values.only !== undefined && !only)
-    throw new Error(`--only takes network, delivery or intake, not "${values.only}".`);
+    throw new Error(`--only takes network, delivery, intake or operations, not "${values.only}".`);
   const kinds = values.fault?.map((word) => {
     const kind = faultKinds.find((name) => name === word);
     if (!kind) throw new Error(`"${word}" is not one of ${faultKinds.join(", ")}.`);
@@ -112,11 +114,11 @@ export function parseArguments(words: readonly string[]): SoakOptions {
     part: part ?? "chaos",
     suites: suite
       ? [suite]
-      : part === "mail" || part === "gateway" || part === "preview" || part === "machines"
+      : (part === "mail" && only !== "operations") || part === "gateway" || part === "preview" || part === "machines"
         ? suites
         : ["bookworm"],
     standbys: standby ? [standby] : standbys,
-    mailKinds: only ? [only] : mailKinds,
+    mailKinds: only ? [only] : mailKinds.filter((kind) => kind !== "operations"),
     messages: parseInteger("--messages", values.messages),
     seed: values.seed === undefined ? Math.floor(Math.random() * 1_000_000) : parseInteger("--seed", values.seed, 0),
     from: parseInteger("--from", values.from ?? "1"),

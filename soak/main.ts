@@ -28,6 +28,7 @@ import { hasPassed, type PreviewReport } from "./preview/report";
 import { previews } from "./preview/run";
 import { properties } from "./properties/run";
 import { runScenarios } from "./runScenarios";
+import { operationsRounds } from "./mail/operations/run";
 
 const started = Date.now();
 
@@ -159,7 +160,8 @@ const mailRows: string[][] = [];
 async function mailRounds(lab: Lab, options: SoakOptions): Promise<number> {
   const rounds = { network: networkRounds, delivery: deliveryRounds, intake: intakeRounds };
   let code = 0;
-  for (const kind of options.mailKinds) code = (await rounds[kind](lab, options, say)) || code;
+  for (const kind of options.mailKinds)
+    if (kind !== "operations") code = (await rounds[kind](lab, options, say)) || code;
   return code;
 }
 
@@ -181,12 +183,14 @@ function removeLabOnSignal(name: string): void {
 }
 
 async function runOnLab(suite: Suite, options: SoakOptions): Promise<number> {
-  // Mail soaks with different seeds can run at once.
-  const labName = `soak-${options.part}-${suite}${options.part === "mail" ? `-${options.seed % 1e9}` : ""}`;
+  // Mail soaks with different seeds or first rounds can run at once.
+  const labName = `soak-${options.part}-${suite}${options.part === "mail" ? `-${options.seed % 1e6}-${options.from % 1e4}` : ""}`;
   if (!options.keep && options.lab === undefined) removeLabOnSignal(labName);
   try {
     if (options.part === "corosync") return await corosyncRounds(labName, suite, options, say);
     if (options.part === "machines") return await machineRounds(options.lab ?? labName, suite, options, say);
+    if (options.part === "mail" && options.mailKinds.includes("operations"))
+      return await operationsRounds(labName, suite, options, say);
     const nodes = options.part === "mail" ? 2 : undefined;
     const lab = options.lab ? requireLab(options.lab) : await labUp({ suite, name: labName, nodes }, say);
     return await work[options.part](lab, options);
