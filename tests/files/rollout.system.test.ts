@@ -212,6 +212,25 @@ test("identifies a node without Pacemaker by its host name, even a short one", a
   assert.deepEqual(seen.down, []);
 });
 
+test("a refresh reports an offline node that cannot take the files as pending, and fails for an online one", async () => {
+  const refresh = (isOnline: boolean) => {
+    const nodes = `<node name="n1" online="true"/><node name="n2" online="${isOnline}"/>`;
+    const status = `<pacemaker-result><summary/><nodes>${nodes}</nodes></pacemaker-result>`;
+    const session = newCluster({
+      "192.0.2.11": withStatus({}, { node: "n1", status }),
+      "192.0.2.12": withStatus({}, { node: "n2", status }),
+    });
+    const wanted: DeclaredFiles["wanted"] = ({ node }) => {
+      if (node === "n2") throw new PacemakerError("configuration", "Postfix is missing");
+      return { files: [], builds: [] };
+    };
+    const declared = { ...edited(session, "web", "", String), look: nothing, wanted };
+    return filesLifecycle(() => declared).read({ session, state: { connection: session.connection, resourceId: "" } });
+  };
+  assert.deepEqual((await refresh(false))!.pendingNodes, ["n2"]);
+  await assert.rejects(refresh(true), /Postfix is missing/);
+});
+
 test("processes a node only once if two addresses refer to it", async () => {
   const nodes = { n1: `online="true"`, n2: `online="true"` };
   const cluster = newCluster({

@@ -26,6 +26,7 @@ import {
   writeRevisions,
   type RecordedFiles,
 } from "./outdatedNodes";
+import { PacemakerError } from "../../common/errors";
 
 /** The files that a resource declares, and how to check and activate them. */
 export interface DeclaredFiles extends Rollout, RecordedFiles {
@@ -91,6 +92,8 @@ interface NodePlan {
 
 interface RolloutPlan extends ClusterFileInspection {
   readonly nodePlans: readonly NodePlan[];
+  /** In a refresh: the offline nodes to which the declaration cannot be applied yet. They have no plan. */
+  readonly unprepared: readonly string[];
 }
 
 /** Whether the state records pending nodes or drift. */
@@ -214,6 +217,7 @@ async function readFiles(declared: DeclaredFiles, state: FilesOutputs): Promise<
     )
     .filter(({ plan }) => !isFilesPlanEmpty(plan));
   const pendingNodes = [
+    ...rolloutPlan.unprepared,
     ...down.filter((node) => wasPending.includes(node) || onRecord.includes(node)),
     ...outdatedPlans.map(({ target }) => target.node).filter((node) => wasPending.includes(node)),
   ];
@@ -237,7 +241,9 @@ async function readFiles(declared: DeclaredFiles, state: FilesOutputs): Promise<
  */
 async function planRollout(declared: DeclaredFiles, failOnProblems = true): Promise<RolloutPlan> {
   const { session, resource, active, look } = declared;
-  const inspection = await inspectFilesOnAllNodes(session, resource, active, look);
+  const found = await inspectFilesOnAllNodes(session, resource, active, look);
+  const unprepared = failOnProblems ? [] : found.nodes.filter((target) => isUnprepared(declared, target, found.status));
+  const inspection = { ...found, nodes: found.nodes.filter((target) => !unprepared.includes(target)) };
   declared.requires?.(inspection.nodes);
   if (failOnProblems)
     assertNoFileProblems(
@@ -246,11 +252,25 @@ async function planRollout(declared: DeclaredFiles, failOnProblems = true): Prom
     );
   return {
     ...inspection,
+    unprepared: unprepared.map(({ node }) => node),
     nodePlans: inspection.nodes.map((target) => {
       const desired = declared.wanted(target);
       return { target, desired, plan: planFiles(desired, target.inspection.files) };
     }),
   };
+}
+
+/** A rebuilt machine has no Postfix yet. A refresh that fails for it would block the update that installs it. */
+function isUnprepared(declared: DeclaredFiles, target: FilesNode, status: ClusterStatus | undefined): boolean {
+  if (!status || status.nodes.some(({ name, online }) => name === target.node && online)) return false;
+  try {
+    declared.requires?.([target]);
+    declared.wanted(target);
+    return false;
+  } catch (error) {
+    if (error instanceof PacemakerError) return true;
+    throw error;
+  }
 }
 
 /** Returns the rollout of each node, split into nodes that need changes and nodes that are up to date. */
