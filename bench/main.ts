@@ -24,6 +24,7 @@ import { mostCompared, scaleBenchmarks, standingBenchmark } from "./scale";
 import { sizeBenchmarks } from "./size/measure";
 import { smtpBenchmarks } from "./smtp";
 import { measureWriters } from "./writers";
+import { measureFencing } from "./fencing";
 
 const started = Date.now();
 
@@ -42,7 +43,16 @@ interface Bench {
 }
 
 /** These parts bring up their own labs, or need none. */
-const separateParts = ["clusters", "formation", "keepalived", "hang", "replication", "size"] as const;
+const separateParts = [
+  "clusters",
+  "formation",
+  "keepalived",
+  "hang",
+  "replication",
+  "fencing",
+  "watchdog",
+  "size",
+] as const;
 type SharedPart = Exclude<Part, (typeof separateParts)[number]>;
 const isShared = (part: Part): part is SharedPart => !separateParts.some((separate) => separate === part);
 
@@ -127,6 +137,9 @@ async function measure(options: BenchOptions, cleanUp: (() => void)[]): Promise<
       await part(wanted, () => measureKeepalived(wanted, options, figures, cleanUp, say));
   if (options.only.includes("replication"))
     await part("replication", () => measureReplication(options, figures, say), options.drillRounds);
+  for (const wanted of ["fencing", "watchdog"] as const)
+    if (options.only.includes(wanted))
+      await part(wanted, () => measureFencing(wanted, options, figures, say), options.drillRounds);
   print(figures);
 }
 

@@ -11,6 +11,7 @@ import { deadNodes, replicationFigure } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
 import { table } from "../harness/figures/table";
 import { likeKeepalived, takeoverFigure } from "./keepalivedFigures";
+import { fencingFigures } from "./fencingFigures";
 
 export const pageFile = join(__dirname, "../docs/measurements.md");
 
@@ -39,6 +40,7 @@ function tablesOf(figures: Figures): Record<string, string> {
     keepalived: measuredTable(keepalivedHead, keepalivedRows(figures)),
     hang: hangTable(figures),
     replication: replicationTable(figures),
+    fencing: fencingTable(figures),
     smtp: smtpTables(figures),
     cost: costTable(figures),
     runs: runsTables(figures),
@@ -72,6 +74,19 @@ function replicationTable(figures: Figures): string {
     replicationRatios[index],
   ]);
   return mediansTable(figures, ["seconds until a message is accepted", "defaults", "the example", "ratio"], rows);
+}
+
+function fencingTable(figures: Figures): string {
+  return mediansTable(
+    figures,
+    ["a power cut of the active node", "seconds"],
+    [
+      ["outage without fencing", fencingFigures.without],
+      ["fence_ipmilan alone", fencingFigures.agent],
+      ["outage with a live BMC", fencingFigures.liveBmc],
+      ["outage with a dead BMC and a watchdog", fencingFigures.deadBmc],
+    ],
+  );
 }
 
 function smtpTables(figures: Figures): string {
