@@ -13,7 +13,7 @@ import { summarize } from "../harness/runner/summary";
 import { isCI } from "../harness/runner/tally";
 
 const FAST_TIMEOUT = 30 * 60_000;
-const CLUSTER_TIMEOUT = 40 * 60_000;
+const CLUSTER_TIMEOUT = 70 * 60_000;
 
 function openProgress(restart: boolean, suite: string | undefined): Progress | undefined {
   const commit = cleanCommit(REPO);

@@ -21,7 +21,7 @@ export interface Fencing {
  * Pacemaker turns to the watchdog only after the agent has failed on each other node, and all of that must end within
  * the timeout of the fencing. By default it runs the agent twice on each, and turns the agent's own timeouts off.
  */
-const beforeWatchdog: Options = { pcmk_reboot_retries: 1, pcmk_reboot_timeout: "180s", disable_timeout: "false" };
+const beforeWatchdog: Options = { pcmk_reboot_retries: 1, pcmk_reboot_timeout: "180s", disable_timeout: false };
 
 export function declareDevices(
   { connection }: pacemaker.Cluster,

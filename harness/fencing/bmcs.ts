@@ -8,7 +8,7 @@ import { waitUntil } from "../../lab/wait";
 import { unpackPackages } from "../cluster/packages";
 import { Power } from "./power";
 
-export const bmcLogin = { username: "fence", password: "canary-of-a-bmc" };
+export const bmcLogin = { username: "hafence", password: "canary-of-a-bmc" };
 
 /** The packages with which a node can use a BMC. */
 export const ipmiPackages = ["fence-agents", "ipmitool"];

@@ -12,6 +12,8 @@ from typing import Optional
 def main(text: str) -> None:
     request = json.loads(text)
     environment = {**os.environ, "PATH": "/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/sbin:/usr/local/bin"}
+    # Python's warnings about the agent's own source would hide its message.
+    environment["PYTHONWARNINGS"] = "ignore"
     code: Optional[int] = None
     # A child of the agent could keep a pipe open after the agent has ended.
     with tempfile.TemporaryFile() as output:

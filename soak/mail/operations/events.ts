@@ -8,6 +8,7 @@ import { cutNode, healNode, rebuildMachine } from "../../../lab";
 import { capture } from "../../../lab/command";
 import { drillKinds } from "../../../provider/src/commands/drill/report";
 import { onCluster, type Site } from "./site";
+import { waitUntil } from "../../../lab/wait";
 
 export const update = "pulumi up --yes";
 
@@ -83,6 +84,9 @@ async function replaceMachine(site: Site, node: string): Promise<void> {
   const { lab, guide, bmcs, accounted } = site;
   await bmcs.power.off(node);
   await onCluster(site, `stonith_admin --confirm ${node}`);
+  const findPending = async (): Promise<string | undefined> =>
+    /.*pending.*/.exec(await onCluster(site, "pcs stonith history"))?.[0];
+  await waitUntil("the attempts to end", findPending, { timeoutMs: 180_000, intervalMs: 5000 });
   const queue = pathOn(lab, node, "var/spool/postfix");
   const { stdout } = await capture(["grep", "-rhaoE", "<[^<>]+@soak.lab.example>", queue]);
   for (const id of stdout.split("\n")) accounted.add(id);

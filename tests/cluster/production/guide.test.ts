@@ -202,6 +202,8 @@ for (const suite of onlyOn("bookworm"))
         await bmcs.repair(dead);
         await bmcs.power.on(dead);
         await awaitAlerts(lab, `MailNodeOutdated on ${dead}`);
+        // An attempt that was in progress may have failed after the confirmation.
+        await runOn(lab, other, `pcs stonith history cleanup ${dead}`);
         assert.match(await guide.run(`${check} || :`), new RegExp(`WARNING - ${dead} lacks the current files`));
         await guide.run(update);
         await deployedSerial(lab);
