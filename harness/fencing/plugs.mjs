@@ -3,6 +3,7 @@
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { join } from "node:path";
+import { URL } from "node:url";
 
 const [folder, address, port] = process.argv.slice(2);
 

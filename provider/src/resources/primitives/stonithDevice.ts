@@ -58,7 +58,7 @@ const schema = inputsOf<StonithDeviceArgs>()({
 
 type Inputs = z.output<typeof schema>;
 
-const lifecycle = primitiveLifecycle<Inputs>({
+const { delete: deletePrimitive, ...lifecycle } = primitiveLifecycle<Inputs>({
   toDeclaredPrimitive,
   checkOnNodes: (session, observation, inputs) =>
     assertOptionsMatchMetadata(session, observation, {
@@ -119,7 +119,7 @@ export const stonithDevice = define<StonithDeviceOutputs>()({
   isUnfinished: ({ unfencedNodes }) => unfencedNodes !== undefined,
 
   async delete(request) {
-    await lifecycle.delete(request);
+    await deletePrimitive(request);
     await markUnfencedNodes(request.session, request.state.resourceId, []);
   },
 
