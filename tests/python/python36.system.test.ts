@@ -11,7 +11,8 @@ import { commitFiles, finishFiles, inspectFiles, stageFiles } from "../../provid
 import { buildInspectionScript } from "../../provider/src/lint/collect/probe";
 import { findAddressesInUse } from "../../provider/src/preflight/addresses";
 import { buildSchedulerScript } from "../../provider/src/preview/shadow/scheduler";
-import { parseStagingOutput, buildStagingScript } from "../../provider/src/cluster/transaction/stage";
+import { buildStagingScript } from "../../provider/src/cluster/transaction/stage";
+import { parseStagingOutput } from "../../provider/src/cluster/transaction/stagingOutput";
 import { postfixCheckScript } from "../../provider/src/postfix/check";
 import { dialogueRequest, smtpDialogueScript } from "../../provider/src/postfix/dialogue";
 import { postfixSetupScript } from "../../provider/src/postfix/sync";

@@ -15,7 +15,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
-import { parseStagingOutput, buildStagingScript } from "../../provider/src/cluster/transaction/stage";
+import { buildStagingScript } from "../../provider/src/cluster/transaction/stage";
+import { parseStagingOutput } from "../../provider/src/cluster/transaction/stagingOutput";
 import { addConstraint, withSecrets, type PcsCommand } from "../../provider/src/pcs/commands";
 import { fixture, suites } from "../model/fixtures";
 import { runScript } from "./stubShell";

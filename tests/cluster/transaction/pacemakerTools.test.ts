@@ -8,11 +8,8 @@ import {
   parseSchedulerOutput,
   markNodesLost,
 } from "../../../provider/src/preview/shadow/scheduler";
-import {
-  extendStagingScript,
-  parseStagingOutput,
-  buildStagingScript,
-} from "../../../provider/src/cluster/transaction/stage";
+import { extendStagingScript, buildStagingScript } from "../../../provider/src/cluster/transaction/stage";
+import { parseStagingOutput } from "../../../provider/src/cluster/transaction/stagingOutput";
 import { parseCib } from "../../../provider/src/model/cib";
 import { parseSimulatedActions } from "../../../provider/src/model/simulatedActions";
 import { parseStatus } from "../../../provider/src/model/status";

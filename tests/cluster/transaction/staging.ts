@@ -1,11 +1,8 @@
 /** Staging on a real node, and by which way the node's pcs was called. */
 import { randomBytes } from "node:crypto";
 import { execOnNode, type Lab } from "../../../lab";
-import {
-  parseStagingOutput,
-  buildStagingScript,
-  type StagingResult,
-} from "../../../provider/src/cluster/transaction/stage";
+import { buildStagingScript } from "../../../provider/src/cluster/transaction/stage";
+import { parseStagingOutput, type StagingResult } from "../../../provider/src/cluster/transaction/stagingOutput";
 import type { PcsCommand } from "../../../provider/src/pcs/commands";
 
 /**

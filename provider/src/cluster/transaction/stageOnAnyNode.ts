@@ -5,7 +5,7 @@ import { isNodeLostError, deprioritizeNode } from "../nodes/nodeSet";
 import { observe, type ClusterReader } from "../cibReader";
 import type { Observation } from "../observation";
 import { stageOnNode } from "./stageOnNode";
-import type { StagingResult } from "./stage";
+import type { StagingResult } from "./stagingOutput";
 import type { ClusterWriter } from "./writer";
 
 /** A staging result, with the observation that it is based on. */

@@ -4,7 +4,8 @@ import { isFencingDevice } from "../../model/cib";
 import { toStonithCommand, type PcsCommand } from "../../pcs/commands";
 import { withNodeFailover } from "../nodes/nodeSet";
 import type { Observation } from "../observation";
-import { parseStagingOutput, buildStagingScript, buildWarmUpScript, type StagingResult } from "./stage";
+import { buildStagingScript, buildWarmUpScript } from "./stage";
+import { parseStagingOutput, type StagingResult } from "./stagingOutput";
 import type { ClusterWriter } from "./writer";
 
 /**
