@@ -1,31 +1,39 @@
-/** Expands references to Postfix parameters, such as `$myhostname`, in the values that a program declares. */
+/** Expands references to Postfix parameters, such as `$myhostname`. */
 
-const referencePattern = /\$(?:(\w+)|\{(\w+)\}|\((\w+)\)|(\$))?/g;
+const referencePattern = /\$(?:\w+|\{\w+\}|\(\w+\)|\$)?/g;
+
+interface Expansion {
+  readonly text: string;
+  readonly isComplete: boolean;
+}
 
 /**
- * Replaces `$name`, `${name}` and `$(name)` with their values, recursively. Returns undefined if only postconf on a
- * node can compute the result: a parameter is missing from `values` or refers to itself, or the text has a condition
- * such as `${name?value}`.
+ * Replaces `$name`, `${name}` and `$(name)` with their values, recursively. It leaves what only postconf on a node can
+ * compute: a parameter that is missing from `values` or refers to itself, and a condition such as `${name?value}`.
  *
  * @param expanding The parameters that are being expanded, to detect cycles.
  */
-export function expandReferences(
+export function expandKnownReferences(
   text: string,
   values: ReadonlyMap<string, string>,
   expanding: readonly string[] = [],
-): string | undefined {
-  let result = "";
-  let end = 0;
-  for (const match of text.matchAll(referencePattern)) {
-    const [whole, bare, braced, bracketed, dollar] = match;
-    const name = bare ?? braced ?? bracketed ?? "";
+): Expansion {
+  let isComplete = true;
+  const expanded = text.replace(referencePattern, (reference) => {
+    if (reference === "$$") return "$";
+    const name = reference.replace(/\W/g, "");
     const value = expanding.includes(name) ? undefined : values.get(name);
-    const expanded = dollar ?? (value && expandReferences(value, values, [...expanding, name]));
-    if (expanded === undefined) return undefined;
-    result += text.slice(end, match.index) + expanded;
-    end = match.index + whole.length;
-  }
-  return result + text.slice(end);
+    const inner = value === undefined ? undefined : expandKnownReferences(value, values, [...expanding, name]);
+    isComplete &&= inner?.isComplete === true;
+    return inner?.text ?? reference;
+  });
+  return { text: expanded, isComplete };
+}
+
+/** Returns the text with all its references expanded, or undefined if that needs postconf. */
+export function expandReferences(text: string, values: ReadonlyMap<string, string>): string | undefined {
+  const expansion = expandKnownReferences(text, values);
+  return expansion.isComplete ? expansion.text : undefined;
 }
 
 /**

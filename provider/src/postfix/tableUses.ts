@@ -2,6 +2,7 @@
 import { posix } from "node:path";
 import { parseMainCf } from "./mainCf";
 import { parseMasterCf, parseServiceOverrides } from "./masterCf";
+import { expandKnownReferences } from "./references";
 
 /** A reference to a file in main.cf or master.cf. */
 export interface TableUse {
@@ -25,7 +26,7 @@ export function findTableUses(main: string, master: string, defaults: Readonly<R
 
 function findUses(values: ReadonlyMap<string, string>): TableUse[] {
   return [...values].flatMap(([parameter, value]) =>
-    findPaths(expandVariables(value, values, [parameter])).map((use) => ({ parameter, ...use })),
+    findPaths(expandKnownReferences(value, values, [parameter]).text).map((use) => ({ parameter, ...use })),
   );
 }
 
@@ -37,25 +38,7 @@ export function findPaths(text: string): Omit<TableUse, "parameter">[] {
 /** Returns the parameters of main.cf and the defaults, with their variables expanded. */
 export function expandMainCf(main: string, defaults: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
   const values = new Map([...Object.entries(defaults), ...parseMainCf(main)]);
-  return new Map([...values].map(([name, value]) => [name, expandVariables(value, values, [name])]));
+  return new Map([...values].map(([name, value]) => [name, expandKnownReferences(value, values, [name]).text]));
 }
 
 const typeAndPathPattern = /(?<=^|[\s,{!?:])(?:([a-z][a-z0-9]*):)?(\/[^\s,{}]+)/g;
-
-/**
- * Replaces `$name`, `${name}` and `$(name)` with their values. A variable that is unknown or refers to itself is left
- * unchanged.
- */
-export function expandVariables(
-  text: string,
-  values: ReadonlyMap<string, string>,
-  expanding: readonly string[],
-): string {
-  return text.replace(/\$(?:\w+|\{\w+\}|\(\w+\))/g, (variable) => {
-    const name = variable.replace(/\W/g, "");
-    const value = values.get(name);
-    return value === undefined || expanding.includes(name)
-      ? variable
-      : expandVariables(value, values, [...expanding, name]);
-  });
-}

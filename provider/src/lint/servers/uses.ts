@@ -2,7 +2,7 @@
 import { parseServiceOverrides } from "../../postfix/masterCf";
 import type { ServerRole } from "../../postfix/serverUnits";
 import type { PostfixSetup } from "../../postfix/sync";
-import { expandVariables } from "../../postfix/tableUses";
+import { expandKnownReferences } from "../../postfix/references";
 import { programOf } from "../../python/program";
 
 /** A TCP address, or the possible paths of a socket: an absolute path depends on whether the client runs in a chroot. */
@@ -37,7 +37,7 @@ export function serverUsesProgram({ main, master }: PostfixTexts): string {
     const overrides = parseServiceOverrides(line);
     const values = new Map([...Object.entries({ ...defaults, ...main }), ...overrides]);
     // A server in a condition such as ${name?value} counts as used.
-    const expand = (text: string): string => expandVariables(text, values, []).replace(/\$\{\w+[?:]/g, "{");
+    const expand = (text: string): string => expandKnownReferences(text, values).text.replace(/\$\{\w+[?:]/g, "{");
     const settings = Object.fromEntries([...values].map(([parameter, text]) => [parameter, expand(text)]));
     return { name, type, columns, program: columns[5] ?? "", arguments: "", settings, options: [...overrides.keys()] };
   });
