@@ -53,6 +53,7 @@ groups:
         expr: |
           count by (cluster, node, value) (
             ha_cluster_pacemaker_node_attributes{name=~".+_reason", value=~"(fails|doubted): .+"}
+            or ha_cluster_pacemaker_node_attributes{name=~".+_alerts", value=~".*refused-unit.*"}
           )
         for: 15m
         labels: { severity: warning }

@@ -28,6 +28,7 @@ export type DiagnosticCode =
   | "node-unhealthy"
   | "outdated-files"
   | "stray-host"
+  | "refused-unit"
   | "nodes-offline"
   | "nodes-standby"
   | "nodes-standby-on-fail"

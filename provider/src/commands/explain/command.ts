@@ -23,6 +23,7 @@ import { detectDrift, findMissingFiles } from "../status/drift";
 import { UsageError } from "../usage";
 import { diagnoseOutdatedNodes, readFileRevisions, type MissingFiles } from "../../diagnosis/outdatedNodes";
 import { findStrayHosts } from "../../diagnosis/strayHosts";
+import { findRefusedUnits } from "../../diagnosis/refusedUnits";
 
 export const explainCommand = defineCommand({
   usage: "[RESOURCE...] [--check] [--connect] [--json] [CONNECTION]",
@@ -141,7 +142,7 @@ async function collectExplanation(
   const targets = findSmtpTargetsWithPorts(inspection).filter(
     ({ service, addressId }) => requested.has(service) || requested.has(addressId),
   );
-  const [smtp, standbys, queues, membership, network, revisions, strayHosts] = await Promise.all([
+  const [smtp, standbys, queues, membership, network, revisions, strayHosts, refusedUnits] = await Promise.all([
     probeSmtp(session, inspection, targets),
     probeStandbys(session, inspection, targets),
     readServiceQueues(session, inspection, (id) => requested.has(id)),
@@ -149,6 +150,7 @@ async function collectExplanation(
     surveyNetwork(session, inspection, (id) => requested.has(id)),
     readFileRevisions(session, inspection),
     findStrayHosts(session, inspection),
+    findRefusedUnits(session, inspection, requested),
   ]);
   const [unmanaged, deliveries, unconnected] = await Promise.all([
     findUnmanagedServices(session, inspection, queues),
@@ -161,6 +163,7 @@ async function collectExplanation(
     ...diagnoseDeliveries(inspection, queues, deliveries),
     ...membership,
     ...strayHosts,
+    ...refusedUnits,
     ...diagnoseOutdatedNodes(inspection.cib, requested, revisions, missingFiles),
     ...diagnoseReplicas(await readSpoolReplicas(session, inspection, queues)),
     ...diagnoseSpools(inspection.cib, queues),

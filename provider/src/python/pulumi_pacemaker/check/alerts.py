@@ -12,9 +12,10 @@ from xml.etree.ElementTree import Element
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.log import log_exception
+from pulumi_pacemaker.base.units import Provided, refusal_of
 from pulumi_pacemaker.delivery.report import is_passive, waiting_mail
 from pulumi_pacemaker.delivery.stalls import Survey
-from pulumi_pacemaker.pacemaker import background, cluster
+from pulumi_pacemaker.pacemaker import background, cluster, companions
 from pulumi_pacemaker.pacemaker.ocf import state_folder
 from pulumi_pacemaker.postfix import queued
 from pulumi_pacemaker.postfix.configuration import read_configuration
@@ -52,6 +53,11 @@ def lacks_fencing_device(cib: Element, node: str) -> bool:
     devices = cib.findall("configuration/resources//primitive[@class='stonith']")
     has_watchdog = cib.findall("configuration/crm_config//nvpair[@name='have-watchdog'][@value='true']")
     return bool(devices) and not has_watchdog and not any(map(may_fence, devices))
+
+
+def has_refused_unit(status: cluster.Status, service: str) -> bool:
+    units = list(filter(None, map(status.unit_of, [service, *companions.find(status.cib, service)])))
+    return any(refusal_of(one, Provided(units, companions.mounts(status, service))) for one in units)
 
 
 def publish_later(check: str, node: str, published: str, find: Callable[[], List[str]]) -> None:

@@ -129,6 +129,7 @@ class Monitor:
         found = {
             "no-standby": facts.has_address() and not situation_of(facts).has_standby(),
             "no-fencing": alerts.lacks_fencing_device(self.stepper.status.cib, self.node),
+            "refused-unit": alerts.has_refused_unit(self.stepper.status, self.settings.service),
             "stuck-mail": alerts.has_stuck_mail(folder_of(self.attempts.unit(), self.cache), self.cache),
         }
         return [word for word, applies in found.items() if applies]

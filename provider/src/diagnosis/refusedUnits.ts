@@ -1,0 +1,87 @@
+/** Finds the nodes on which systemd would refuse to start a unit. Pacemaker learns of that only in a failover. */
+import { observeShared, type ClusterReader } from "../cluster/cibReader";
+import { parseToolOutput } from "../cluster/nodes/nodeSet";
+import { queryNodes } from "../cluster/nodes/onEach";
+import { simulate } from "../cluster/simulate";
+import { quoteArgv } from "../common/quote";
+import { withNodesInStandby } from "../model/hypotheticalCluster";
+import { parseSimulatedOutcome } from "../model/simulatedStatus";
+import { fullUnitName } from "../model/unit";
+import { postfixInstanceOfUnit } from "../postfix/instance";
+import { systemdUnitOf } from "../postfix/stacks";
+import { programOf } from "../python/program";
+import { runNodeProgram } from "../remotePostfix/python";
+import { inlineRemedy, type Diagnostic } from "./diagnostic";
+import type { ClusterInspection } from "./inspectCluster";
+import { listedFailuresOf } from "./operationHistory";
+
+/** What base/units.py prints for a unit. */
+interface Refusal {
+  readonly unit: string;
+  readonly reason: string;
+}
+
+export async function findRefusedUnits(
+  session: ClusterReader,
+  inspection: ClusterInspection,
+  requested: ReadonlySet<string>,
+): Promise<Diagnostic[]> {
+  const primitives = [...inspection.cib.primitives.values()];
+  const managed = primitives.flatMap((primitive) => {
+    const unit = systemdUnitOf(primitive);
+    return unit === undefined ? [] : [{ id: primitive.id, unit: fullUnitName(unit) }];
+  });
+  const idOf = new Map(managed.filter(({ id }) => requested.has(id)).map(({ id, unit }) => [unit, id]));
+  if (idOf.size === 0) return [];
+  const mounts = primitives.flatMap(({ agent, options }) =>
+    agent === "ocf:heartbeat:Filesystem" ? (options.directory ?? []) : [],
+  );
+  const request = JSON.stringify({
+    units: [...idOf.keys()],
+    provided: { units: managed.map(({ unit }) => unit), mounts },
+  });
+  const online = inspection.status.nodes.filter((node) => node.online).map(({ name }) => name);
+  const answers = await queryNodes(session, online, (clusterNode) =>
+    runNodeProgram<Refusal[]>(session, clusterNode, {
+      name: "the test of the units",
+      source: programOf("base.units", clusterNode.host, [request]),
+      timeoutSeconds: 60,
+      shownFields: ["reason"],
+    }),
+  );
+  const findings = [...answers].map(async ([node, answer]) => {
+    if (!("output" in answer) || answer.output.length === 0) return [];
+    const mayRun = await askScheduler(session, node, online);
+    const hasFailed = (id: string): boolean => listedFailuresOf(inspection, [id]).some((one) => one.node === node);
+    return answer.output.flatMap((refusal) => {
+      const id = idOf.get(refusal.unit)!;
+      return mayRun(id) || hasFailed(id) ? diagnose(id, node, refusal) : [];
+    });
+  });
+  return (await Promise.all(findings)).flat();
+}
+
+/** Returns whether Pacemaker would run a primitive on this node, if the other nodes ran nothing. */
+async function askScheduler(
+  session: ClusterReader,
+  node: string,
+  online: readonly string[],
+): Promise<(id: string) => boolean> {
+  const { clusterNode, fullXml } = await observeShared(session);
+  const others = online.filter((other) => other !== node);
+  const text = await simulate(clusterNode, withNodesInStandby(fullXml, others), { execute: true });
+  const outcome = parseToolOutput(clusterNode, "crm_simulate", text, parseSimulatedOutcome);
+  return (id) => outcome.get(id)?.some(({ nodes }) => nodes.includes(node)) === true;
+}
+
+function diagnose(id: string, node: string, { unit, reason }: Refusal): Diagnostic {
+  const isRenamedInDebian13 = unit.includes("@") && postfixInstanceOfUnit(unit) !== undefined;
+  const hint = isRenamedInDebian13 ? ", and on Debian 13 docs/operating/debian-upgrade.md" : "";
+  return {
+    code: "refused-unit",
+    subject: id,
+    nodes: [node],
+    text: `systemd on ${node} would refuse to start ${unit} (${reason})`,
+    remedy: inlineRemedy([quoteArgv(["systemctl", "cat", unit])], (command) => `: see ${command} there${hint}`),
+  };
+}
