@@ -1,5 +1,4 @@
 /** The steps that `create` and `update` share: apply the change, wait for the result, and handle a failure. */
-import { takeEarlierIntake } from "../await/intake";
 import { tolerateCheckIfHeld } from "../await/operatorHold";
 import { findStoppedMembers, findCommonStartedNode } from "../await/start";
 import { observe } from "../cluster/cibReader";
@@ -22,26 +21,31 @@ import { assertAddressMayFloat } from "../lifecycle/floatingAddress";
 import { identityField } from "../cluster/nodes/identity";
 import { followOutdatedMarks } from "../files/marks";
 
-/** Records what a later step compares its result with. The connection of a `Cluster` may not lead to a cluster yet. */
-export async function beforeChange(session: ClusterSession, type: ResourceType): Promise<void> {
-  if (!type.ownsConnection) await takeEarlierIntake(session, !type.outsideCib);
+/** Lets every type record what it later compares with. The connection of a `Cluster` may not lead to a cluster yet. */
+export async function beforeChange(
+  session: ClusterSession,
+  { deployment, type }: HandlerContext,
+  unprovenId?: string,
+): Promise<void> {
+  if (type.ownsConnection) return;
+  for (const observer of deployment.resourceTypes.values())
+    await observer.beforeAnyChange?.({ session, needsCluster: !type.outsideCib, unprovenId });
 }
 
 /** Applies the change. If the resource is left stopped for a dependent that Pulumi will not update, it applies that too. */
 export function applyChange(
   session: ClusterSession,
-  type: ResourceType,
+  context: HandlerContext,
   inputs: Inputs,
   previous: Inputs | undefined,
-  urn: string | undefined,
 ): Promise<Applied<Properties>> {
+  const { type, urn } = context;
   return session.pulumi.keepAliveDuring(async () => {
     // The preflight check is skipped while the cluster does not answer.
     await assertTextsSurvive(session, type, inputs);
     await assertAddressMayFloat(session, type, inputs);
-    await beforeChange(session, type);
     const former = previous ?? predecessorOf(session, inputs);
-    if (!former || former[incomplete] === true) session.earlierIntake.recordNotReady(inputs.resourceId);
+    await beforeChange(session, context, !former || former[incomplete] === true ? inputs.resourceId : undefined);
     const applied = await applyAsOwner(type, { session, inputs, previous, urn }).catch((error: unknown) => {
       if (!(error instanceof IncompleteChangeError)) throw error;
       const state = { ...(previous ?? inputs), ...error.outputs };

@@ -28,7 +28,7 @@ export async function create(context: HandlerContext, news: Properties): Promise
   const stoppedBefore =
     inputs.adopt === "update" || type.outsideCib ? [] : findStoppedMembers(await observeShared(session), id);
   const apply = (): ReturnType<typeof applyChange> =>
-    applyChange(session, type, inputs, undefined, urn).catch((error: unknown) => {
+    applyChange(session, context, inputs, undefined).catch((error: unknown) => {
       // If the object was created, it must get into the state, or no destroy would remove it.
       throw journal.created.has(id) && !isPartialError(error) ? partialError(type, inputs, messageOf(error)) : error;
     });

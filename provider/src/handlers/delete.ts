@@ -27,11 +27,8 @@ export async function deleteResource(context: HandlerContext, properties: Proper
   });
 }
 
-async function deleteObject(
-  { deployment, type, urn }: HandlerContext,
-  session: ClusterSession,
-  state: Inputs,
-): Promise<void> {
+async function deleteObject(context: HandlerContext, session: ClusterSession, state: Inputs): Promise<void> {
+  const { deployment, type, urn } = context;
   const id = state.resourceId;
   await session.journal.deleteOrder.track(objectKey(type, id), async () => {
     await assertStoredCluster(session, type, state);
@@ -44,7 +41,7 @@ async function deleteObject(
       next ? { inputs: asInputs(next), replaced: state } : { inputs: state, isGone: true },
     );
     // Any other delete comes after the creates and updates of its run.
-    if (next) await beforeChange(session, type);
+    if (next) await beforeChange(session, context);
     if (next) holdDependentsOnReplace(session, state, next);
     session.journal.created.forget(id);
     await deployment.changedResources.track(

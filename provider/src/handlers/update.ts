@@ -53,7 +53,7 @@ export async function update(
   await enforceMaxDisruption(session, type, { inputs, previous });
   const { pushCount } = session.cibCache;
   const apply = (): ReturnType<typeof applyChange> =>
-    applyChange(session, type, inputs, previous, urn).catch((error: unknown) => {
+    applyChange(session, context, inputs, previous).catch((error: unknown) => {
       // A rollout undoes its own changes of the CIB, and says so if it could not.
       const isPartlyDone = type.traits.managesFiles
         ? error instanceof HalfAppliedError

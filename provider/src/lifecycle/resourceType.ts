@@ -96,6 +96,8 @@ export interface Lifecycle<Given, Outputs> {
   readonly validate?: (request: ValidateRequest) => Promise<PacemakerError | undefined>;
   /** Reports warnings in every preview, even without a change. `mayQueryNodes` allows optional queries. It never throws. */
   readonly previewWarnings?: (request: StateRequest<Given & Outputs> & { mayQueryNodes: boolean }) => Promise<void>;
+  /** Runs before a resource of any type is created, updated or replaced, to record what `awaitReady` compares with. */
+  readonly beforeAnyChange?: (change: UpcomingChange) => Promise<void>;
   /** Whether the state records unfinished work, such as a node that was down. The resource then needs an update. */
   readonly isUnfinished?: (state: Given & Outputs) => boolean;
   /** Whether this run has created a stopped resource that waits for this one. The resource then needs an update. */
@@ -104,6 +106,14 @@ export interface Lifecycle<Given, Outputs> {
   readonly record?: (request: ChangeRequest<Given, (Given & Outputs) | undefined>) => Outputs;
   /** Whether the outputs of `record` need an update although the inputs are unchanged. */
   readonly isRecordOutdated?: (request: ChangeRequest<Given, Given & Outputs>) => boolean;
+}
+
+export interface UpcomingChange {
+  readonly session: ClusterSession;
+  /** Whether the change fails if the cluster cannot be read. */
+  readonly needsCluster: boolean;
+  /** The id of the resource, if it is new or its last change has failed. */
+  readonly unprovenId: string | undefined;
 }
 
 export interface ValidateRequest {

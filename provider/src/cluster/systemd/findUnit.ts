@@ -8,7 +8,7 @@ import { ignoreWarning, type Warn } from "../../common/reporter";
 import type { ClusterNode } from "../nodes/clusterNode";
 import type { NodeClient } from "../nodes/nodeSet";
 import { warnOfUnitSideEffects } from "./companions";
-import { inspectUnit, inspectUnitOrAlias } from "./inspect";
+import { inspectUnit } from "./inspect";
 import { findUnitsStoppedWith, protectDependentUnits, withAffectedUnits, type StarterUnit } from "./bootLinks";
 import { findUnitsOfOtherResources, type UnitNames } from "./managedUnits";
 import { assertNoSecondManager, warnOfLikelyManagers } from "./managers";
@@ -16,6 +16,7 @@ import { findOnlineNodes } from "../nodes/online";
 import { warnOfOutsideStarts } from "./outsideStarts";
 import { warnOfPartOfUnits } from "./stoppedWith";
 import { isService } from "../../model/unitStarters";
+import { keepRegisteredInstance, resolveUnit, type NodeUnit } from "./resolveUnit";
 
 /** A declared systemd unit, as it was resolved on the cluster's nodes. */
 export interface UnitOnNodes {
@@ -29,17 +30,6 @@ export interface UnitOnNodes {
   readonly pendingNodes: readonly string[];
   /** By node: the units that could start the service outside Pacemaker's control, including the unit itself. */
   readonly starters: ReadonlyMap<ClusterNode, readonly StarterUnit[]>;
-}
-
-/** The result of resolving the declared unit on one node. */
-interface NodeUnit {
-  readonly clusterNode: ClusterNode;
-  /** The unit that the program declares. */
-  readonly declaredUnit: Unit;
-  /** The instances that the declared unit starts, if it is a wrapper and `followWrapper` is set. */
-  readonly instances: readonly string[];
-  /** The unit that Pacemaker will run. */
-  readonly unit: Unit;
 }
 
 /** The parts of an observation that the checks in this file need. */
@@ -65,13 +55,10 @@ export async function findUnit(
   tell: Warn = session.reporter.warn,
 ): Promise<UnitOnNodes> {
   const { clusterNodes, pendingNodes } = await findOnlineNodes(session, observation.status, resource, tell);
-  const nodeUnits = await Promise.all(
-    clusterNodes.map(async (clusterNode): Promise<NodeUnit> => {
-      const first = await inspectUnitOrAlias(clusterNode, declared);
-      const instances = followWrapper ? wrappedInstances(first) : [];
-      const unit = instances.length === 1 ? await inspectUnit(clusterNode, instances[0]!) : first;
-      return { clusterNode, declaredUnit: first, unit, instances };
-    }),
+  const nodeUnits = await keepRegisteredInstance(
+    await Promise.all(clusterNodes.map((clusterNode) => resolveUnit(clusterNode, declared, followWrapper))),
+    followWrapper ? observation.cib.primitives.get(resource)?.agent : undefined,
+    pendingNodes.length > 0,
   );
   assertUnitUsable(resource, declared, nodeUnits);
   const { declaredUnit: first, unit } = nodeUnits[0]!;
@@ -190,7 +177,8 @@ export async function findStarterUnits({
   );
   // A service that does its own work and also starts the unit is not a wrapper, and must not be disabled.
   const wrappers = candidates.filter((candidate) => isWrapperOf(candidate, unit));
-  return [...wrappers, unit];
+  // A former wrapper runs the service itself.
+  return [...wrappers, ...(first.name !== unit.name && !first.isWrapper ? [first] : []), unit];
 }
 
 /** Returns the names of the units that start and stop with the service, and of those that other resources manage. */

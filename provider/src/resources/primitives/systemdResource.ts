@@ -68,7 +68,7 @@ import {
   rejectInput,
 } from "../../lifecycle/schema";
 import { importedMemberInputs } from "./importedInputs";
-import { warnIfServedNowhere } from "../../await/intake";
+import { takeEarlierIntake, warnIfServedNowhere } from "../../await/intake";
 import { verifyStarted } from "./verify";
 import {
   postfixInstanceOfResource,
@@ -183,6 +183,11 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
       session.pulumi.previewWasShown() ? ignoreWarning : session.reporter.warnOnce,
     );
     if (!session.pulumi.previewWasShown()) describeCrashReport(crashReport);
+  },
+
+  async beforeAnyChange({ session, needsCluster, unprovenId }) {
+    await takeEarlierIntake(session, needsCluster);
+    if (unprovenId !== undefined) session.earlierIntake.recordNotReady(unprovenId);
   },
 
   async apply(request) {
@@ -478,11 +483,12 @@ async function planPreviewStep(
   const cib = withoutReleasingResources(session, observation.cib, inputs);
   const { resourceId: id, unit: name, followWrapper } = inputs;
   const registered = previous.registeredUnit ?? previous.unit;
-  const isSame = isSameUnit(inputs, previous);
+  // An upgrade of the nodes can change what a wrapper leads to.
+  const isSame = isSameUnit(inputs, previous) && !(followWrapper === true && registered !== name);
   const resolvedUnit = isSame
     ? registered
     : (await findUnit(session, { ...observation, cib }, id, name, followWrapper === true, ignoreWarning)).unit;
-  const wanted = toDeclaredPrimitive(inputs, resolvedUnit, isSame ? name : resolvedUnit);
+  const wanted = toDeclaredPrimitive(inputs, resolvedUnit, isSameUnit(inputs, previous) ? name : resolvedUnit);
   assertNoSecondManager(cib, id, { unit: resolvedUnit, names: new Set([resolvedUnit, name].map(fullUnitName)) });
   if (runsOtherUnit(cib.primitives.get(id)?.agent ?? "", wanted))
     return {
