@@ -1,4 +1,5 @@
 /** Installs a Debian package on a lab's node. The lab has no route to a mirror, so the packages are cached here. */
+import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { basePath, execOnNode, type Lab, type Suite } from "../../lab";
@@ -11,8 +12,8 @@ import { overSsh } from "../../lab/ssh";
 
 const timeoutMs = 600_000;
 
-/** Downloads the packages, with the dependencies that the base lacks, into `folder`. */
-async function download(suite: Suite, base: string, names: readonly string[], folder: string): Promise<void> {
+/** Downloads into `folder` what a command of apt-get would install on the system in `base`. */
+async function download(suite: Suite, base: string, command: readonly string[], folder: string): Promise<void> {
   const format = "$(ORIGIN)|$(LABEL)|$(COMPONENT)|$(SITE)";
   const [mirror] = mirrorAmong(await run(["apt-get", "indextargets", "--format", format, "Created-By: Packages"]));
   if (mirror === undefined) throw new Error(`apt knows no mirror of Debian on this machine. Run "apt-get update".`);
@@ -35,19 +36,43 @@ async function download(suite: Suite, base: string, names: readonly string[], fo
     const archives = join(work, "packages");
     mkdirSync(join(archives, "partial"), { recursive: true });
     const options = ["-o", `Dir::Cache::Archives=${archives}`, "--yes", "--download-only", "--no-install-recommends"];
-    await run(["apt-get", ...apt, ...options, "install", ...names], { timeoutMs });
+    await run(["apt-get", ...apt, ...options, ...command], { timeoutMs });
     renameSync(archives, folder);
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
 }
 
-async function cachedFolder(suite: Suite, base: string, names: readonly string[]): Promise<string> {
-  const folder = join(cacheRoot(), `${names.join("+")}-${basename(base)}`);
-  await withLock("_packages", async () => (existsSync(folder) ? undefined : download(suite, base, names, folder)), {
+async function cachedDownload(name: string, suite: Suite, base: string, command: readonly string[]): Promise<string> {
+  const folder = join(cacheRoot(), name);
+  await withLock("_packages", async () => (existsSync(folder) ? undefined : download(suite, base, command, folder)), {
     timeoutMs,
   });
   return folder;
+}
+
+const cachedFolder = (suite: Suite, base: string, names: readonly string[]): Promise<string> =>
+  cachedDownload(`${names.join("+")}-${basename(base)}`, suite, base, ["install", ...names]);
+
+function copyPackages(folder: string, target: string): void {
+  // apt would read the escaped colon of an epoch as part of a URI.
+  for (const file of readdirSync(folder).filter((name) => name.endsWith(".deb")))
+    cpSync(join(folder, file), join(target, file.replace("%3a", "_")));
+}
+
+/**
+ * Offers a bare machine's upgrade to another release. As with a mirror, the name of the release in sources.list selects
+ * it. sbd is left out, because it must not run in a container.
+ */
+export async function offerRelease(lab: Lab, node: string, suite: Suite): Promise<void> {
+  const { root } = nodePaths(lab.name, node);
+  const installed = await run(["dpkg-query", `--admindir=${root}/var/lib/dpkg`, "--show"]);
+  const name = `upgrade-${suite}-${createHash("sha256").update(installed).digest("hex").slice(0, 12)}`;
+  copyPackages(await cachedDownload(name, suite, root, ["full-upgrade", "sbd-"]), join(root, "srv", suite));
+  const script = `ln -s ${packageSource} /srv/${lab.suite}; sed -i 's|${packageSource}|/srv/${lab.suite}|' /etc/apt/sources.list
+    echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/lab; cd /srv/${suite}; apt-ftparchive packages . >Packages`;
+  const { code, stderr } = await execOnNode(lab, node, ["/bin/sh", "-ec", script], { timeoutMs });
+  if (code !== 0) throw new Error(`${suite} could not be offered on ${node}: ${stderr}`);
 }
 
 /** Unpacks packages into a folder, with the dependencies that the base of a cluster node lacks. */
@@ -62,9 +87,7 @@ export async function offerPackages(lab: Lab, node: string, names: readonly stri
   const isVirtual = lab.nodes.some((one) => one.name === node && one.isVirtual);
   const folder = await cachedFolder(lab.suite, basePath(lab.suite, isVirtual ? virtualRecipe : bareRecipe), names);
   const source = join(nodePaths(lab.name, node).root, packageSource);
-  // apt would read the escaped colon of an epoch as part of a URI.
-  for (const file of readdirSync(folder).filter((name) => name.endsWith(".deb")))
-    cpSync(join(folder, file), join(source, "more", file.replace("%3a", "_")));
+  copyPackages(folder, join(source, "more"));
   // The disk of a virtual machine is a copy of that root.
   if (isVirtual)
     await run([

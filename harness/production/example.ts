@@ -11,7 +11,11 @@ import { update } from "../machines/project";
 import { nodes } from "./guide";
 
 /** Only virtual machines get the watchdog. */
-export async function deployWithBmcs(t: TestContext, lab: Lab): Promise<{ project: Project; bmcs: Bmcs }> {
+export async function deployWithBmcs(
+  t: TestContext,
+  lab: Lab,
+  settings: Readonly<Record<string, string>> = {},
+): Promise<{ project: Project; bmcs: Bmcs }> {
   const bmcs = await Bmcs.start(lab, nodes);
   t.after(() => bmcs.stop());
   await Promise.all(nodes.map((node) => offerPackages(lab, node, ipmiPackages)));
@@ -26,6 +30,7 @@ export async function deployWithBmcs(t: TestContext, lab: Lab): Promise<{ projec
     "fencing.options.username": bmcLogin.username,
     ...Object.fromEntries(nodes.map((node) => [`fencing.bmcs["${node}"].ip`, bmcAddress(node)])),
     ...(lab.nodes[0]!.isVirtual && { "watchdog.softdog": "true" }),
+    ...settings,
   };
   const secrets = { "fencing.options.password": bmcLogin.password };
   const project = await exampleProject(t, lab, { folder: "from-scratch", config, secrets });
