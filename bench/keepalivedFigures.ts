@@ -2,7 +2,7 @@
 
 export const contenderNames = [
   "our cold standby",
-  "our defaults",
+  "our hot standby",
   "keepalived",
   "our fast values",
   "fast keepalived",

@@ -94,7 +94,7 @@ export const moveRatios: readonly Derived[] = (["cold", "hot"] as const).flatMap
 /** keepalived has no DC, so each power cut is compared with its only one. */
 const keepalivedRatios: readonly Derived[] = (
   [
-    ["our defaults", "keepalived"],
+    ["our hot standby", "keepalived"],
     ["our fast values", "fast keepalived"],
     ["our fast values", "keepalived"],
   ] as const

@@ -35,7 +35,7 @@ export async function measureKeepalived(
     const lab = await addServiceNetwork(machines);
     const project = await BenchProject.make(lab, "", cleanUp, {}, snapshotModules());
     const further = part === "hang" ? ([likeKeepalived] as const) : [];
-    for (const name of ["our fast values", ...further, "our defaults", "our cold standby"] as const)
+    for (const name of ["our fast values", ...further, "our hot standby", "our cold standby"] as const)
       await measure(lab, await ourContender(lab, project, name));
   });
   await onNewMachines(suite, async (machines) => {

@@ -117,7 +117,7 @@ test("defaults are compared with keepalived's defaults, and fast values with its
   const figures = measure(new Figures(), "keepalived", {
     [takeoverFigure("keepalived", "power cut")]: [4],
     [takeoverFigure("fast keepalived", "power cut")]: [0.5],
-    [takeoverFigure("our defaults", "power cut")]: [8],
+    [takeoverFigure("our hot standby", "power cut")]: [8],
     [takeoverFigure("our fast values", "power cut")]: [1],
     [takeoverFigure("our fast values", "power cut, active DC")]: [2],
     [takeoverFigure("keepalived", "move under load, errors")]: [10],
@@ -126,7 +126,7 @@ test("defaults are compared with keepalived's defaults, and fast values with its
   const printed = tables(figures).replace(/ +/g, " ");
   for (const row of [
     "| power cut | - | 8 | 4 | 1 | 0.5 |",
-    "| power cut, our defaults over keepalived | 2 |",
+    "| power cut, our hot standby over keepalived | 2 |",
     "| power cut, active DC, our fast values over fast keepalived | 4 |",
     "| power cut, our fast values over keepalived | 0.25 |",
     "| move under load, errors | - | - | 10 | 0 | - |",
