@@ -1,4 +1,4 @@
-/** One fault of the first host at each stage, from the table in docs/measurements.md. */
+/** One fault of the first host at each stage, from tests/cluster/transport/faults.ts. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { join } from "node:path";

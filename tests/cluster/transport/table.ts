@@ -1,22 +1,16 @@
 /**
- * Writes a table of docs/measurements.md: what each fault of the first host costs, measured on a lab of three nodes.
+ * Prints a table of what each fault of the first host costs, measured on a lab of three nodes.
  *
  *     node scripts/start.mjs tests/cluster/transport/table.ts [LAB] [--quick]
  *
- * With --quick it plays only a part, prints what it found as JSON and writes nothing.
+ * With --quick it plays only a part, and prints what it found as JSON.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { format } from "prettier";
 import { describeMachine, thisMachine } from "../../../harness/figures/machine";
 import { table } from "../../../harness/figures/table";
 import { inNamespace, requireLab } from "../../../lab";
 import { measure, type Row } from "./faults";
-
-const file = join(__dirname, "../../../docs/measurements.md");
-const [begin, end] = ["<!-- faults: begin -->", "<!-- faults: end -->"];
 
 const head = ["stage", "the first host ...", "next host", "error"];
 
@@ -43,13 +37,9 @@ async function main(): Promise<void> {
   }
   const { healthy, rows } = await measure(lab, (line) => console.error(line), quick);
   if (quick) return console.log(JSON.stringify({ healthy, rows }));
-  const text = readFileSync(file, "utf8");
-  const [before = "", rest = ""] = text.split(begin);
-  const [, after = ""] = rest.split(end);
   const machine = describeMachine(thisMachine(lab.suite, lab.versions));
   const heading = `On ${machine}.\nWith a healthy first host the same work took ${healthy.toFixed(1)} s.`;
-  const page = `${before}${begin}\n\n${heading}\n\n${table(head, rows.map(cellsOf))}\n\n${end}${after}`;
-  writeFileSync(file, await format(page, { filepath: file }));
+  console.log(`${heading}\n\n${table(head, rows.map(cellsOf))}`);
 }
 
 main().then(
