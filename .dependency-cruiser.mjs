@@ -1,4 +1,4 @@
-// Enforces the layers of provider/src, also for imports of types. docs/architecture.md describes them.
+// Enforces the layers of provider/src, also for imports of types. docs/internals/architecture.md describes them.
 // .dependency-cruiser.runtime.mjs has the rules on what is loaded at run time.
 
 /** From the bottom up. Each layer may import only those before it, so that the folders cannot form a circle. */

@@ -1,4 +1,4 @@
-/** The tables of docs/measurements.md. Each stands between `<!-- NAME: begin -->` and `<!-- NAME: end -->`. */
+/** The tables of docs/reference/measurements.md. Each stands between `<!-- NAME: begin -->` and `<!-- NAME: end -->`. */
 import { join } from "node:path";
 import { format, resolveConfig } from "prettier";
 import { parts } from "./arguments";
@@ -13,7 +13,7 @@ import { table } from "../harness/figures/table";
 import { likeKeepalived, takeoverFigure } from "./keepalivedFigures";
 import { fencingFigures } from "./fencingFigures";
 
-export const pageFile = join(__dirname, "../docs/measurements.md");
+export const pageFile = join(__dirname, "../docs/reference/measurements.md");
 
 /** A row's label, and for each column the name of a figure, or a ratio. */
 type Row = readonly [label: string, ...figures: (string | Derived | undefined)[]];

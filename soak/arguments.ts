@@ -44,7 +44,7 @@ mail         composes configurations of Postfix and draws faults from them, cold
              Its delivery rounds draw planned moves, power cuts and faults of the delivery under ten clients. No client may
              see an error in a planned move, and each accepted message must reach a relay. Its network rounds draw a link,
              a port, a route or an address that fails. A client behind a router must be served whenever a node could do so.
-             Its operations rounds follow docs/production.md, and draw routine steps and an outage. If the alerts or the
+             Its operations rounds follow the production guide, and draw routine steps and an outage. If the alerts or the
              check then claim a standby, a client must be served after a power cut of the active node
 gateway      submits mail to examples/mail-gateway, cold and then hot, through each kind of failover and a killed milter. No
              message may be lost or delivered unfiltered, and none may be unsigned unless the milter was killed

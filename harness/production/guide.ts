@@ -1,4 +1,4 @@
-/** Runs the commands of docs/production.md on a lab: three nodes, an admin host and a monitoring host. */
+/** Follows docs/getting-started/production.md on a lab: three nodes, an admin host and a monitoring host. */
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -39,13 +39,25 @@ export async function runOn(lab: Lab, host: string, script: string): Promise<str
   return stdout;
 }
 
+/** Returns the sections of a page, each with its blocks of commands. */
+function sectionsOf(page: string): { heading: string; texts: string[] }[] {
+  return readFileSync(join(REPO, page), "utf8")
+    .split(/^#+ /m)
+    .map((section) => ({ heading: section.split("\n")[0]!, texts: section.match(/(^ {4}.*\n)+/gm) ?? [] }));
+}
+
+/** The guide's section "Monthly updates" links to these commands. */
+function nodeUpdate(): string[] {
+  const section = sectionsOf("docs/operating/routine.md").find(({ heading }) => heading === "Update or reboot a node");
+  assert.ok(section, "docs/operating/routine.md does not say how to update a node");
+  return section.texts;
+}
+
 export class Guide {
   /** The blocks of commands that have not run yet. */
-  readonly blocks = readFileSync(join(REPO, "docs/production.md"), "utf8")
-    .split(/^#+ /m)
-    .flatMap((section) =>
-      [...section.matchAll(/(^ {4}.*\n)+/gm)].map(([text]) => ({ heading: section.split("\n")[0], text })),
-    );
+  readonly blocks = sectionsOf("docs/getting-started/production.md").flatMap(({ heading, texts }) =>
+    (heading === "Monthly updates" ? [...nodeUpdate(), ...texts] : texts).map((text) => ({ heading, text })),
+  );
 
   constructor(private readonly lab: Lab) {}
 

@@ -1,4 +1,4 @@
-/** docs/reference.md, from what the package declares. */
+/** docs/reference/api.md, from what the package declares. */
 import type { Declared, Field, Kind, NamedType } from "./declared";
 
 /** The classes by what they are for, in the order in which a reader meets them. */

@@ -13,7 +13,7 @@ const kinds =
 /** Matches stack traces and internal errors, which a user must never see. */
 const stackTrace = /Traceback \(most recent call last\)|^\s+at .+:\d+:\d+\)?$|KeyError|TypeError|undefined is not/m;
 
-/** The error of a failed command must name one of the kinds in docs/errors.md. */
+/** The error of a failed command must name one of the kinds in docs/operating/errors.md. */
 export function checkFailureOutput(outcome: Outcome, wasKilled: boolean): string[] {
   const found: string[] = [];
   if (outcome.output.includes("ended by the test")) found.push(`${outcome.command} did not end by itself`);

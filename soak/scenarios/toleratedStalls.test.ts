@@ -1,4 +1,7 @@
-/** Finds the longest stalls of the active node that the values of the fast takeover tolerate. docs/cluster.md has them. */
+/**
+ * Finds the longest stalls of the active node that the values of the fast takeover tolerate.
+ * docs/reference/measurements.md#no-false-failovers has them.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";

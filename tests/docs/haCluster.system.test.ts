@@ -5,7 +5,7 @@ import test, { describe } from "node:test";
 import ts from "typescript";
 
 const root = join(__dirname, "../..");
-const page = readFileSync(join(root, "docs/ha_cluster.md"), "utf8");
+const page = readFileSync(join(root, "docs/getting-started/adopting.md"), "utf8");
 
 /** The cells of the tables, without their heads. */
 const rows = page
@@ -51,7 +51,7 @@ function inputsOf(): Map<string, string[]> {
   );
 }
 
-describe("docs/ha_cluster.md", () => {
+describe("docs/getting-started/adopting.md", () => {
   test("has a row for each of the role's variables", () => {
     const named = rows.flatMap(([first]) => spans(first));
     assert.deepEqual(named.filter((name) => !name.startsWith(".")).sort(), variables);

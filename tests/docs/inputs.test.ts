@@ -1,15 +1,10 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import test from "node:test";
-import { REPO } from "../../harness/places";
+import { docs, read } from "./pages";
 
-const folder = join(REPO, "docs");
-const read = (name: string): string => readFileSync(join(folder, name), "utf8");
-
-/** By resource: its inputs and outputs, as docs/reference.md lists them, which another test holds against the sources. */
+/** By resource: its inputs and outputs, as docs/reference/api.md lists them, which another test holds against the sources. */
 const reference = new Map(
-  read("reference.md")
+  read("docs/reference/api.md")
     .split("\n### ")
     .slice(1)
     .map((section) => {
@@ -23,16 +18,14 @@ const reference = new Map(
 );
 
 test("each input that a page names as `Resource.input` is one", () => {
-  const named = readdirSync(folder)
-    .filter((name) => name.endsWith(".md"))
-    .flatMap((name) =>
-      [...read(name).matchAll(/`([A-Z][a-z]\w+)\.(?!yaml\b)(\w+)`/g)].map(([, kind, input]) => ({
-        name,
-        kind: kind!,
-        input: input!,
-      })),
-    );
-  assert.ok(named.some(({ name }) => name === "migration.md"));
+  const named = docs.flatMap((name) =>
+    [...read(name).matchAll(/`([A-Z][a-z]\w+)\.(?!yaml\b)(\w+)`/g)].map(([, kind, input]) => ({
+      name,
+      kind: kind!,
+      input: input!,
+    })),
+  );
+  assert.ok(named.some(({ name }) => name === "docs/getting-started/adopting.md"));
   assert.deepEqual(
     named.filter(({ kind, input }) => !reference.get(kind)?.includes(input)),
     [],

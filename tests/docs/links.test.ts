@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test, { describe } from "node:test";
 import { REPO } from "../../harness/places";
-import { docs, examples, pages, read } from "./pages";
+import { anchorsOf, docs, examples, pages, read } from "./pages";
 
 /** What the package contains besides its code. A link to anything else is dead in an installed package. */
 const packed = [
@@ -25,20 +25,6 @@ function linksOf(page: string): { path: string; heading: string }[] {
       return { path: path === "" ? page : join(dirname(page), path), heading };
     });
 }
-
-/** What a heading is called in a link, as GitHub and GitLab have it. */
-const anchorsOf = (page: string): string[] =>
-  read(page)
-    .replace(/^```[^]*?^```$/gm, "")
-    .split("\n")
-    .filter((line) => /^#+ /.test(line))
-    .map((line) =>
-      line
-        .replace(/^#+ /, "")
-        .toLowerCase()
-        .replace(/[^\p{L}\p{N}\s_-]/gu, "")
-        .replace(/\s/g, "-"),
-    );
 
 describe("the documentation", () => {
   for (const page of pages)

@@ -6,11 +6,12 @@ import { REPO } from "../../harness/places";
 export const read = (path: string): string => readFileSync(join(REPO, path), "utf8");
 
 const pagesIn = (folder: string): string[] =>
-  readdirSync(join(REPO, folder))
+  readdirSync(join(REPO, folder), { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".md"))
     .map((name) => `${folder}/${name}`);
 
-export const docs = pagesIn("docs");
+/** The pages of the manual. */
+export const docs = pagesIn("docs").filter((page) => !page.startsWith("docs/decisions/"));
 
 export const examples = readdirSync(join(REPO, "examples")).map((name) => `examples/${name}`);
 
@@ -24,3 +25,17 @@ export const pages = [
   ...pagesIn("docs/decisions"),
   ...examples.map((folder) => `${folder}/README.md`),
 ];
+
+/** What a heading is called in a link, as GitHub and GitLab have it. */
+export const anchorsOf = (page: string): string[] =>
+  read(page)
+    .replace(/^```[^]*?^```$/gm, "")
+    .split("\n")
+    .filter((line) => /^#+ /.test(line))
+    .map((line) =>
+      line
+        .replace(/^#+ /, "")
+        .toLowerCase()
+        .replace(/[^\p{L}\p{N}\s_-]/gu, "")
+        .replace(/\s/g, "-"),
+    );

@@ -53,7 +53,7 @@ const { recordedCases, unusedCommands, recorded } = load("../pcs/versions") as {
   recorded: () => Recorded;
 };
 
-describe("docs/pcs-commands.md", () => {
+describe("docs/internals/architecture.md", () => {
   const forms = Object.values(commandCases).flatMap(({ commands }) => commands.map(formOf));
   const commandsOf = (program: string): string[] =>
     [
@@ -67,14 +67,14 @@ describe("docs/pcs-commands.md", () => {
     ].sort();
 
   test("lists the pcs commands of tests/pcs/commandCases.ts, and no others", () => {
-    const listed = tableRows(sectionOf("docs/pcs-commands.md", "Changes that pcs makes")).flatMap(([, cell]) =>
-      spans(cell),
+    const listed = tableRows(sectionOf("docs/internals/architecture.md", "Changes that pcs makes")).flatMap(
+      ([, cell]) => spans(cell),
     );
     assert.deepEqual([...new Set(listed)].sort(), commandsOf("pcs"));
   });
 
   test("lists the cibadmin commands of tests/pcs/commandCases.ts, and no others", () => {
-    const listed = spans(sectionOf("docs/pcs-commands.md", "Changes that are written as XML"));
+    const listed = spans(sectionOf("docs/internals/architecture.md", "Changes that are written as XML"));
     assert.deepEqual(listed.filter((span) => span.startsWith("cibadmin")).sort(), commandsOf("cibadmin"));
   });
 

@@ -3,10 +3,10 @@ import { readFileSync } from "node:fs";
 import test from "node:test";
 import { referenceFile, referenceText } from "../../scripts/reference";
 
-test("docs/reference.md matches the doc comments of the sources", async () => {
+test("docs/reference/api.md matches the doc comments of the sources", async () => {
   assert.equal(
     readFileSync(referenceFile, "utf8"),
     await referenceText(),
-    `docs/reference.md is out of date: run "npm run reference", and commit what it writes`,
+    `docs/reference/api.md is out of date: run "npm run reference", and commit what it writes`,
   );
 });

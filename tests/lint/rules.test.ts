@@ -49,8 +49,8 @@ describe("lint rules", () => {
   });
 });
 
-describe("docs/lint.md", () => {
-  const page = readFileSync(join(__dirname, "../../docs/lint.md"), "utf8");
+describe("docs/reference/cli.md", () => {
+  const page = readFileSync(join(__dirname, "../../docs/reference/cli.md"), "utf8");
 
   test("has exactly one section per rule, in the same order as the code", () => {
     const parts = [...page.matchAll(/^### (.+)$/gm)].map(([, name]) => name);

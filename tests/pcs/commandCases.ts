@@ -1,6 +1,6 @@
 /**
  * Every command by which the package changes a configuration, by purpose. The real plans generate them from sample
- * configurations. docs/pcs-commands.md lists them, and record.ts records them with several versions of pcs.
+ * configurations. docs/internals/architecture.md lists them, and record.ts records them with several versions of pcs.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

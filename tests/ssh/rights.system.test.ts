@@ -108,7 +108,7 @@ describe("on a node", () => {
       error.message,
       `127.0.0.1:${fake.port}: "deploy" may not run /usr/sbin/pcs as root: a password is required. To allow it, add these ` +
         "lines to /etc/sudoers.d/pacemaker on every node:\n  Defaults:deploy user_command_timeouts\n" +
-        "  deploy ALL=(root) NOPASSWD: /usr/sbin/pcs status\nor log in as root. docs/security.md has all the lines " +
+        "  deploy ALL=(root) NOPASSWD: /usr/sbin/pcs status\nor log in as root. docs/cluster/connection.md#rights has all the lines " +
         "that a program needs.",
     );
   });

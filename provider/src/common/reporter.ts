@@ -91,7 +91,7 @@ export class Reporter {
     if (this.isFirst("preview", resource, text)) this.preview(resource, text);
   }
 
-  /** Reports a lint finding. docs/lint.md describes each rule under its name. */
+  /** Reports a lint finding. docs/reference/cli.md describes each rule under its name. */
   finding(finding: {
     readonly name: string;
     readonly object: string;

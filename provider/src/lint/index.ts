@@ -1,6 +1,6 @@
 /**
- * Lists and runs all lint rules. Rule names must never change, because users ignore rules by name. docs/lint.md has a
- * section for each rule.
+ * Lists and runs all lint rules. Rule names must never change, because users ignore rules by name.
+ * docs/reference/cli.md has a section for each rule.
  */
 import { afterPostfixRules } from "./rules/afterPostfix";
 import { clusterRules } from "./rules/cluster";

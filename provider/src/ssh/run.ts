@@ -149,7 +149,7 @@ async function runCommand(
       `"${user}" may not run ${argv[0]} as root: ${printable({}, refusal)}. To allow it, add these lines to /etc/sudoers.d/pacemaker on every ` +
         `node:\n${sudoersLines(user, argv, refusal, sudoMode)
           .map((line) => `  ${line}`)
-          .join("\n")}\nor log in as root. docs/security.md has all the lines that a program needs.`,
+          .join("\n")}\nor log in as root. docs/cluster/connection.md#rights has all the lines that a program needs.`,
     );
   }
   if (wasStoppedByTimeout(code, elapsedMs, timeoutSeconds, sudoMode)) {

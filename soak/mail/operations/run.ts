@@ -15,7 +15,7 @@ import { setUpSite, type Site } from "./site";
 
 /** The time for one scrape and one evaluation of the rules. */
 const prometheusMs = 35_000;
-/** The interval and the timeout of a device's monitor come on top of that. docs/fencing.md has this limit. */
+/** The interval and the timeout of a device's monitor come on top of that. docs/cluster/fencing.md has this limit. */
 const noticeMs = 80_000 + prometheusMs;
 
 /** Returns the exit code. */

@@ -100,7 +100,7 @@ onFileCluster(oneSuite("trixie"), "the owner of an object", (lab) => {
   test("the command of the manual hands over all objects of a stack", async (t) => {
     const project = await makeProject(t, lab(), { name: "mail", program: dummy("one") + defaults });
     succeeded(await project.up());
-    const [command] = /cibadmin --query .*/.exec(readFileSync(join(REPO, "docs/adopting.md"), "utf8"))!;
+    const [command] = /cibadmin --query .*/.exec(readFileSync(join(REPO, "docs/getting-started/adopting.md"), "utf8"))!;
     await shell(lab(), command.replace("mail/old", "mail/test"));
     assert.deepEqual(await ownerMarks(lab()), { "pulumi-owner-one": "mail/new", "pulumi-owner-sticky": "mail/new" });
   });

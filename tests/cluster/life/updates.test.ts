@@ -1,4 +1,4 @@
-/** Updates, replacements and adoption of running services, and the recipes of docs/day-2.md. */
+/** Updates, replacements and adoption of running services, and the recipes of the manual. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -164,15 +164,18 @@ test("updates of a running group", async (t) => {
   });
 });
 
-/** The program below a heading of docs/day-2.md. */
+/** The program below a heading of the manual. */
 function recipe(heading: string): string {
-  const [, section = ""] = readFileSync(join(__dirname, "../../../docs/day-2.md"), "utf8").split(`${heading}\n`);
+  const pages = ["docs/postfix/stack.md", "docs/operating/routine.md"].map((page) =>
+    readFileSync(join(__dirname, "../../..", page), "utf8"),
+  );
+  const [, section = ""] = pages.join("\n").split(`${heading}\n`);
   const [, program] = /^```typescript\n([^]*?)^```$/m.exec(section) ?? [];
-  assert.ok(program, `docs/day-2.md has no program below ${heading}`);
+  assert.ok(program, `the manual has no program below ${heading}`);
   return program;
 }
 
-test("an SmtpStack that was created with pcs, and the recipes of docs/day-2.md", async (t) => {
+test("an SmtpStack that was created with pcs, and the recipes of the manual", async (t) => {
   const lab = await freshLab(t, oneSuite("trixie"));
   const sh = (script: string) => onNode(lab, "node-01", "/bin/sh", "-ec", script);
   const before = await configuration(lab);
@@ -183,7 +186,7 @@ test("an SmtpStack that was created with pcs, and the recipes of docs/day-2.md",
     crm_resource --wait`);
   const sampler = await Sampler.start(lab);
   t.after(() => sampler.stop());
-  const start = recipe("# Day 2");
+  const start = recipe("# The Postfix stack");
   const project = await makeProject(t, lab, { program: start });
   const { plain, secret } = configuredConnection(lab);
   await project.configure(plain, secret);

@@ -240,7 +240,7 @@ test(`gracePeriod (${suite})`, async (t) => {
   await t.test("no client of haproxy with the manual's settings sees an error in a slow move", async (t) => {
     const node = await addressNode(lab);
     const { name, address } = lab.nodes.findLast((one) => one.name !== node)!;
-    const [, settings] = /```haproxy\n(.*?)```/s.exec(read("docs/postfix-moves.md"))!;
+    const [, settings] = /```haproxy\n(.*?)```/s.exec(read("docs/postfix/failover.md"))!;
     const text = `listen mail\nbind :2526\n${settings}server stack ${lab.floatingAddress}:25`;
     t.after(() => sh(lab, name, "systemctl disable --now haproxy"));
     await installPackage(lab, name, "haproxy", `echo '${text}' >/etc/haproxy/haproxy.cfg; systemctl restart haproxy`);

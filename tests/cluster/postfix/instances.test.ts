@@ -26,20 +26,20 @@ import {
   sh,
 } from "../../../harness/postfix/stack";
 
-/** The units of the two instances, how the release ties them together, and where docs/postfix-instances.md separates them. */
+/** The units of the two instances, how the release ties them together, and where docs/postfix/stack.md separates them. */
 const releases = {
   bookworm: {
     smtp: "postfix@-",
     mx: "postfix@postfix-mx",
     // Both services have this conflict, and the preview ends at the one that Pulumi checks first.
     tie: /_service: postfix must not start postfix@\S+ at boot, but it is the only unit that starts postfix@\S+ there/,
-    heading: "### On Debian 12, before the first of them has a stack",
+    heading: "### Separate the units on Debian 12",
   },
   trixie: {
     smtp: "postfix",
     mx: "postfix@mx",
     tie: /mx_service: systemd stops postfix@mx\.service whenever postfix\.service stops/,
-    heading: "### On Debian 13, where the usual one runs too",
+    heading: "### Separate the units on Debian 13",
   },
 };
 
@@ -100,7 +100,7 @@ for (const suite of bothSuites("trixie"))
     const master = (name: string) => sh(lab, home, `cat /var/spool/${name}/pid/master.pid`);
 
     await t.test("the preview reports a missing instance, and units that depend on each other", async () => {
-      const make = linesBelow("### To make one");
+      const make = linesBelow("### Create an instance");
       await Promise.all(["node-01", "node-02"].map((node) => sh(lab, node, make)));
       if (isComplete)
         failedWith(

@@ -1,4 +1,4 @@
-/** Each command of docs/production.md in its order, with the packed package, certbot, pebble, Prometheus and BMCs. */
+/** Each command of docs/getting-started/production.md in its order, with the packed package, certbot, pebble, Prometheus and BMCs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { banner, eventually, freshMachines, onlyOn } from "../../../harness/cluster";

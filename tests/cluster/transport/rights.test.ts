@@ -23,7 +23,7 @@ import { intoLab, privateKey, writeOn } from "./lab";
 
 /** The sudoers lines that the documentation gives: for a user in haclient, and what another one needs besides. */
 function documented(): [string, string] {
-  const file = join(__dirname, "../../../docs/security.md");
+  const file = join(__dirname, "../../../docs/cluster/connection.md");
   const blocks = readFileSync(file, "utf8").matchAll(/^```sudoers\n([^]*?)^```$/gm);
   const [units = "", tools = ""] = [...blocks].map(([, text]) => text ?? "");
   assert.match(units, /^Defaults:pulumi user_command_timeouts\npulumi ALL=/);

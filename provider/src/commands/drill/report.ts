@@ -197,7 +197,7 @@ function detectionRows({ kind, bounds }: DrillReport): string[][] {
             ? [
                 [
                   "  once systemd sees it",
-                  "when the last of its processes has exited: systemd does not know the unit's main process (PIDFile=, see docs/postfix-health.md)",
+                  "when the last of its processes has exited: systemd does not know the unit's main process (PIDFile=, see docs/postfix/failover.md#a-killed-master-on-debian-12)",
                 ],
               ]
             : []),

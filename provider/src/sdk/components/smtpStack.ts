@@ -25,7 +25,8 @@ import type { RequiredServiceArgs, SmtpStackArgs } from "./stackArgs";
  *
  * The address starts before Postfix, and stops after it. Postfix's own unit is stopped and disabled on every node,
  * because only Pacemaker may start it. `pulumi up` succeeds when both run on one node, the address is on it, and port
- * 25 is open there. If not, it fails and says what it found.
+ * 25, or each of `listeningPorts`, is open there. With `healthCheck.acceptsMail`, Postfix must also accept mail, unless
+ * it had the same fault before the change. Otherwise the update fails and says what it found.
  *
  * @example
  * new SmtpStack("smtp", { connection, ip: "192.0.2.25", cidrNetmask: 24 });
