@@ -37,7 +37,7 @@ test("the link check finds dead links of every syntax, and ignores code and URLs
     '[inline](gone.md "title") ![image](../gone.svg) [reference][r] <img alt="x" src="gone.png">',
     "[r]: ../provider/src",
   ].join("\n\n");
-  assert.deepEqual(await deadLinks("docs/a.md", markdown, ["docs/b.md", "examples/x/index.ts"]), [
+  assert.deepEqual(await deadLinks("manual/a.md", markdown, ["manual/b.md", "examples/x/index.ts"]), [
     "gone.md",
     "../gone.svg",
     "../provider/src",
