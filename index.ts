@@ -1,3 +1,4 @@
+// The Pulumi program of the demo. The library's entry is provider/src/index.ts.
 import * as pulumi from "@pulumi/pulumi";
 import * as pacemaker from "pulumi-pacemaker";
 

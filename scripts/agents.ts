@@ -1,5 +1,5 @@
 /**
- * Writes the types of the agents' options, from what the agents of both versions of Debian say of themselves: npm run agents.
+ * Writes the types of the agents' options, from what the agents of both versions of Debian say of themselves: npm run generate:agents.
  * They are run in the lab's bases, which are left as they are.
  */
 import { writeFileSync } from "node:fs";
@@ -142,7 +142,7 @@ async function main(): Promise<void> {
   const text = `
 /**
  * The options of agents, as they say themselves: type, whether the agent requires it, and its default. Made by
- * "npm run agents" from the packages of ${debian.join(" and ")}: do not edit.
+ * "npm run generate:agents" from the packages of ${debian.join(" and ")}: do not edit.
 ${found.flatMap(({ versions }, index) => versions.map((one) => ` * - ${debian[index]}: ${one}`)).join("\n")}
  */
 import type * as pulumi from "@pulumi/pulumi";

@@ -1,4 +1,4 @@
-/** Writes the reports of the public API in api/, from the declarations in dist/: npm run api */
+/** Writes the reports of the public API in api/, from the declarations in dist/: npm run generate:api */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { apiReport, entryPoints } from "./api/report";

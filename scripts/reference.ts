@@ -1,4 +1,4 @@
-/** Writes docs/reference/api.md from the sources of the package: npm run reference */
+/** Writes docs/reference/api.md from the sources of the package: npm run generate:reference */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { format, resolveConfig } from "prettier";

@@ -1,4 +1,4 @@
-/** Writes the schema that other languages know this package by, from the definitions of its resources: npm run schema. */
+/** Writes the schema that other languages know this package by, from the definitions of its resources: npm run generate:schema. */
 import { writeFileSync } from "node:fs";
 import { schemaPath, schemaText } from "./schema/package";
 

@@ -138,7 +138,7 @@ export function referencePage({ kinds, types }: Declared): string {
     ([topic, names]) => `- ${topic}: ${names.map((name) => link(name)).join(", ")}`,
   );
   return `${paragraphs(
-    "<!-- Written by `npm run reference` from the doc comments in provider/src: change those, not this page. -->",
+    "<!-- Written by `npm run generate:reference` from the doc comments in provider/src: change those, not this page. -->",
     "# Reference",
     "Every resource of the package, with its inputs and outputs. An editor shows the same text.",
     contents.join("\n"),

@@ -7,7 +7,7 @@ import { anchorsOf, docs, examples, pages, read } from "./pages";
 
 /** What the package contains besides its code. A link to anything else is dead in an installed package. */
 const packed = [
-  /^(README\.md|CHANGELOG\.md|CONTRIBUTING\.md|LICENSE|(lab|soak)\/README\.md)$/,
+  /^(README\.md|CHANGELOG\.md|CONTRIBUTING\.md|SECURITY\.md|LICENSE|(lab|soak)\/README\.md)$/,
   /^(contrib|docs|examples)(\/|$)/,
   /^bench\/(.+\.svg|(.+\/)?results\.json)$/,
 ];

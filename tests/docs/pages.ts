@@ -19,6 +19,7 @@ export const pages = [
   "README.md",
   "CHANGELOG.md",
   "CONTRIBUTING.md",
+  "SECURITY.md",
   "lab/README.md",
   "soak/README.md",
   ...docs,

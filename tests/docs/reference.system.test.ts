@@ -7,6 +7,6 @@ test("docs/reference/api.md matches the doc comments of the sources", async () =
   assert.equal(
     readFileSync(referenceFile, "utf8"),
     await referenceText(),
-    `docs/reference/api.md is out of date: run "npm run reference", and commit what it writes`,
+    `docs/reference/api.md is out of date: run "npm run generate:reference", and commit what it writes`,
   );
 });

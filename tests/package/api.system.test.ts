@@ -32,7 +32,7 @@ for (const entryPoint of entryPoints)
       [
         `The public API of ${entryPoint.name} differs from ${entryPoint.report}:`,
         ...changedLines(committed, current).slice(0, 40),
-        'If the change is intended, run "npm run api", review "git diff api" and commit it.',
+        'If the change is intended, run "npm run generate:api", review "git diff api" and commit it.',
         "docs/reference/compatibility.md says which version number the change needs.",
       ].join("\n"),
     );

@@ -58,7 +58,7 @@ test("every relative link in a packed Markdown file leads to a packed file", asy
 
 test("the package has the code, the manual and the examples, and nothing else", async () => {
   const wanted = [
-    /^(README\.md|CHANGELOG\.md|CONTRIBUTING\.md|LICENSE|(lab|soak)\/README\.md)$/,
+    /^(README\.md|CHANGELOG\.md|CONTRIBUTING\.md|SECURITY\.md|LICENSE|(lab|soak)\/README\.md)$/,
     /^(package\.json|schema\.json|pulumi-resource-pacemaker)$/,
     /^(bin|contrib|plugin|docs|examples)\//,
     /^bench\/(.*\.svg|(.*\/)?results\.json)$/,

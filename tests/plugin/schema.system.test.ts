@@ -34,7 +34,7 @@ const schema = JSON.parse(text) as Schema;
 test("the schema matches the type definitions", async () => {
   assert.ok(
     text === (await schemaText()),
-    "schema.json is not what the definitions say: npm run schema, and look at what has changed",
+    "schema.json is not what the definitions say: npm run generate:schema, and look at what has changed",
   );
 });
 

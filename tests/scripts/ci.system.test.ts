@@ -13,7 +13,6 @@ const allGood: Record<string, string> = {
   "npm ci": "",
   "npx prettier": "",
   "npm run types": "",
-  "npm run lint:scripts": "",
   "npm run lint": "",
   "npm test": 'echo "12 passed, 0 failed"',
 };
@@ -59,7 +58,6 @@ const closings: [string, Record<string, string>, string][] = [
     { "npm run lint": fails, "npm test": 'echo "10 passed, 2 failed"; exit 1' },
     "10 passed, 3 failed",
   ],
-  ["a Python or shell file has a finding", { "npm run lint:scripts": fails }, "12 passed, 1 failed"],
   ["the tests do not start", { "npm test": fails }, "0 passed, 1 failed"],
   ["the tests say nothing", { "npm test": "" }, "0 passed, 1 failed"],
   ["no test is found", { "npm test": 'echo "0 passed, 0 failed"; exit 1' }, "0 passed, 1 failed"],

@@ -1,6 +1,6 @@
 /**
  * The options of agents, as they say themselves: type, whether the agent requires it, and its default. Made by
- * "npm run agents" from the packages of Debian 12 and Debian 13: do not edit.
+ * "npm run generate:agents" from the packages of Debian 12 and Debian 13: do not edit.
  * - Debian 12: pacemaker-resource-agents 2.1.5-1+deb12u1
  * - Debian 12: resource-agents 1:4.12.0-2
  * - Debian 13: pacemaker-resource-agents 3.0.0-2

@@ -54,7 +54,7 @@ const write = (name: string | number, text = "") => `printf '%s\\n' '${plain}${t
 const unit = (name: string | number) => `<primitive id="trial-${name}" class="systemd" type="trial-${name}"/>`;
 
 for (const suite of bothSuites("trixie"))
-  onFileCluster("a unit that systemd would refuse", suite, (lab) => {
+  onFileCluster(suite, "a unit that systemd would refuse", (lab) => {
     const onStandby = (...lines: string[]) =>
       onNode(lab(), "node-02", "sh", "-ec", [...lines, "systemctl daemon-reload"].join("\n"));
     const removeUnits = () =>
