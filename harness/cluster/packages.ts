@@ -69,8 +69,11 @@ export async function offerRelease(lab: Lab, node: string, suite: Suite): Promis
   const installed = await run(["dpkg-query", `--admindir=${root}/var/lib/dpkg`, "--show"]);
   const name = `upgrade-${suite}-${createHash("sha256").update(installed).digest("hex").slice(0, 12)}`;
   copyPackages(await cachedDownload(name, suite, root, ["full-upgrade", "sbd-"]), join(root, "srv", suite));
+  // fence-agents of Debian 13 depends on Azure's library, which would take minutes to unpack and compile.
+  const options = "force-unsafe-io\npath-exclude=/usr/lib/python3/dist-packages/azure/*\n";
+  writeFileSync(join(root, "etc/dpkg/dpkg.cfg.d/lab"), options);
   const script = `ln -s ${packageSource} /srv/${lab.suite}; sed -i 's|${packageSource}|/srv/${lab.suite}|' /etc/apt/sources.list
-    echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/lab; cd /srv/${suite}; apt-ftparchive packages . >Packages`;
+    cd /srv/${suite}; apt-ftparchive packages . >Packages`;
   const { code, stderr } = await execOnNode(lab, node, ["/bin/sh", "-ec", script], { timeoutMs });
   if (code !== 0) throw new Error(`${suite} could not be offered on ${node}: ${stderr}`);
 }

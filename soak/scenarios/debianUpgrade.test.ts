@@ -24,7 +24,10 @@ const [begin, leave = "", upgrade = "", rename = "", rejoin = "", converge = "",
 async function inProject(project: Project, block: string) {
   for (const line of block.trim().split("\n")) {
     const [program, , ...args] = line.trim().split(" ");
-    if (program === "pulumi") console.log(succeeded(await update(project, args)).output);
+    if (program === "pulumi")
+      console.log(
+        succeeded(await update(project, [...args, "--suppress-outputs"])).output.replace(/^ +pulumi.*\n/gm, ""),
+      );
     else {
       const { code, stdout, stderr } = await oursIn(project, args);
       console.log(stdout);
