@@ -70,8 +70,10 @@ export async function offerRelease(lab: Lab, node: string, suite: Suite): Promis
   const name = `upgrade-${suite}-${createHash("sha256").update(installed).digest("hex").slice(0, 12)}`;
   copyPackages(await cachedDownload(name, suite, root, ["full-upgrade", "sbd-"]), join(root, "srv", suite));
   // fence-agents of Debian 13 depends on Azure's library, which would take minutes to unpack and compile.
-  const options = "force-unsafe-io\npath-exclude=/usr/lib/python3/dist-packages/azure/*\n";
-  writeFileSync(join(root, "etc/dpkg/dpkg.cfg.d/lab"), options);
+  const azure = "/usr/lib/python3/dist-packages/azure";
+  writeFileSync(join(root, "etc/dpkg/dpkg.cfg.d/lab"), `force-unsafe-io\npath-exclude=${azure}/*\n`);
+  mkdirSync(join(root, "usr/share/python3/bcep"), { recursive: true });
+  writeFileSync(join(root, "usr/share/python3/bcep/lab"), `dir|-4.0|${azure}/\n`);
   const script = `ln -s ${packageSource} /srv/${lab.suite}; sed -i 's|${packageSource}|/srv/${lab.suite}|' /etc/apt/sources.list
     cd /srv/${suite}; apt-ftparchive packages . >Packages`;
   const { code, stderr } = await execOnNode(lab, node, ["/bin/sh", "-ec", script], { timeoutMs });
