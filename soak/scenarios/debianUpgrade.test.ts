@@ -4,9 +4,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { freshMachines, succeeded, type Project } from "../../harness/cluster";
+import { startProber } from "../../harness/cluster/outage";
 import { offerRelease } from "../../harness/cluster/packages";
 import { oursIn } from "../../harness/commands/command";
-import { describeLoad, startLoad, summarize, type Session } from "../../harness/delivery/load";
+import { describeLoad, startLoad, summarize } from "../../harness/delivery/load";
 import { recipient, relayingParameters } from "../../harness/delivery/stack";
 import { ignoreHostLoad } from "../../harness/intake/stack";
 import { waitOn, waitSettled } from "../../harness/machines/observe";
@@ -34,12 +35,6 @@ async function inProject(project: Project, block: string) {
       assert.equal(code, 0, stdout + stderr);
     }
   }
-}
-
-function longestSilence(sessions: readonly Session[]) {
-  const greetings = sessions.flatMap(({ began, waitMs }) => (waitMs === undefined ? [] : began + waitMs));
-  const sorted = greetings.sort((a, b) => a - b);
-  return Math.max(...sorted.slice(1).map((at, index) => at - sorted[index]!)) / 1000;
 }
 
 async function forgetTheCopy(project: Project, node: string) {
@@ -71,16 +66,19 @@ for (const standby of ["cold", "hot"])
     const step = (name: string, work: () => Promise<unknown>, { mayRefuse = false } = {}) =>
       t.test(name, async () => {
         const load = startLoad(lab, { recipient, seconds: [3, 5] });
+        const prober = startProber(lab, t.signal, 250);
         try {
           await load.served();
           await work();
           await load.served();
         } finally {
+          await prober.stop();
           accepted.push(...summarize(await load.stop()).accepted);
         }
-        const sessions = await load.stop();
-        const summary = summarize(sessions);
-        console.log(`${name}: ${describeLoad(summary)}, ${longestSilence(sessions).toFixed(1)} s without a greeting`);
+        const summary = summarize(await load.stop());
+        console.log(
+          `${name}: ${describeLoad(summary)}, ${(prober.outageSince(0) / 1000).toFixed(1)} s without a greeting`,
+        );
         assert.equal(summary.broken + (mayRefuse ? 0 : summary.refused), 0, summary.errors.join("\n"));
       });
     const restarted = standby === "hot" ? "smtp_service-clone" : "smtp_service";

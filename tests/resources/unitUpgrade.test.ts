@@ -45,12 +45,16 @@ test("the instance stays while a node cannot be asked", async () => {
 });
 
 test("after the last node, a refresh announces the new unit, and the update changes to it", async () => {
-  const { cluster, inputs, outs } = await upgraded(3);
+  const { cluster, inputs, outs } = await upgraded(3, { Conflicts: "postfix@-.service" });
+  cluster.nodes[0]!.units.set("postfix@-", { ActiveState: "active" });
+  const commits = cluster.commits.length;
   const { props } = await systemdResource.read("mail", outs);
   assert.match(stderr.text, /"pulumi up" restarts the service as postfix\./);
   assert.equal((await systemdResource.diff("mail", props!, inputs)).changes, true);
   const updated = await systemdResource.update("mail", props!, inputs);
   assert.equal(cluster.primitive("mail")?.agent, "systemd:postfix");
+  assert.equal(cluster.commits.length, commits + 1);
+  assert.doesNotMatch(stderr.text, /conflicts with it/);
   startRun();
   assert.equal((await systemdResource.read("mail", updated.outs)).props!.drift, undefined);
 });

@@ -15,8 +15,9 @@ import { observe, observeRecent } from "../cluster/cibReader";
 import type { PreCommitHook } from "../cluster/transaction/preCommit";
 import { validateOnCopy, transact } from "../cluster/transaction/transact";
 import { earlyStartNodes, type Member } from "./requiredService";
-import { withStoppedResourcesInError, stopResources } from "./stop";
+import { assertStoppable, withStoppedResourcesInError, stopResources } from "./stop";
 import type { ClusterSession } from "../session/clusterSession";
+import { hasReplaced } from "../cluster/systemd/resolveUnit";
 
 /**
  * Checks whether stopping a unit that runs outside Pacemaker's control would leave the service down, because Pacemaker
@@ -107,17 +108,18 @@ function findUnitManager(cib: Cib, unit: string): Primitive | undefined {
  * stopped.
  *
  * @param followUp the caller's next change, which is only validated here, against the CIB with the new unit
- * @param preparation prepares the new unit. It runs after the old unit has stopped.
+ * @param preparation prepares the new unit. Unless that is only renamed, it runs after the old unit has stopped.
  * @throws PacemakerError if a resource does not stop, with a list of the resources left stopped. Also throws if the
  *   change is rejected, in which case the stopped resources are started again with the old unit.
  */
 export async function changeUnit(
   session: ClusterWriter,
   id: string,
-  unit: string,
+  units: UnitOnNodes,
   followUp: Plan,
   preparation: PreCommitHook,
 ): Promise<void> {
+  const { unit } = units;
   const description = `${id} to systemd:${unit}`;
   const change: Plan = ({ cib }) => {
     const primitive = cib.primitives.get(id);
@@ -130,6 +132,14 @@ export async function changeUnit(
     ...followUp({ ...observation, cib: withUnit(observation.cib, id, unit) }, createdInBatch),
   ]);
   const { cib: cibBefore } = await observeRecent(session);
+  if (isRenamed(cibBefore, id, units)) {
+    const restart: Plan = (observation, createdInBatch) => {
+      assertStoppable(observation, id, withLaterGroupMembers(observation.cib, id));
+      return change(observation, createdInBatch);
+    };
+    await transact(session, description, restart, { preparation });
+    return;
+  }
   await withStoppedResourcesInError(session, withLaterGroupMembers(cibBefore, id), async () => {
     await stopResources(session, id, (cib) => withLaterGroupMembers(cib, id), id);
     try {
@@ -141,6 +151,15 @@ export async function changeUnit(
       throw error;
     }
   });
+}
+
+/**
+ * Whether the new unit has replaced the present one on every node, and runs nowhere. Nothing has to be done between the
+ * stop and the start then, so Pacemaker can restart the service in one transition.
+ */
+function isRenamed(cib: Cib, id: string, { starters }: UnitOnNodes): boolean {
+  const present = cib.primitives.get(id)?.agent.replace(/^systemd:/, "") ?? "";
+  return [...starters.values()].flat().every((unit) => hasReplaced(unit, present) && !unit.isActive);
 }
 
 /** Returns a copy of the parsed CIB in which the primitive manages the given unit. */

@@ -108,7 +108,10 @@ export async function findUnit(
           resource,
           unit.name,
           startersByNode,
-          { ownUnits: names, isAlreadyManaged: isManagedBy(observation.cib, resource, names) },
+          {
+            ownUnits: new Set([...names, ...presentUnit(observation.cib, resource)]),
+            isAlreadyManaged: isManagedBy(observation.cib, resource, names),
+          },
           tell,
         ),
   ]);
@@ -226,11 +229,15 @@ async function assertOldUnitStopsAlone(
     );
 }
 
+/** Returns the full name of the unit that the resource has in the CIB, if it has one. */
+function presentUnit({ primitives }: ObservedCluster["cib"], resource: string): string[] {
+  const [, unit] = /^systemd:(.+)$/.exec(primitives.get(resource)?.agent ?? "") ?? [];
+  return unit === undefined ? [] : [fullUnitName(unit)];
+}
+
 /** Whether the resource already manages the unit or its wrapper. */
-function isManagedBy({ primitives }: ObservedCluster["cib"], resource: string, names: ReadonlySet<string>): boolean {
-  const { agent = "" } = primitives.get(resource) ?? {};
-  const [, unit] = /^systemd:(.+)$/.exec(agent) ?? [];
-  return unit !== undefined && names.has(fullUnitName(unit));
+function isManagedBy(cib: ObservedCluster["cib"], resource: string, names: ReadonlySet<string>): boolean {
+  return presentUnit(cib, resource).some((unit) => names.has(unit));
 }
 
 /**

@@ -439,7 +439,7 @@ async function registerUnit(
       batchSlot.end();
       // Change one unit per group at a time, because each change stops and restarts the later members.
       await session.queue.locks.run(`units of ${inputs.group ?? resourceId}`, () =>
-        changeUnit(session, resourceId, units.unit, plan, disableUnitHook),
+        changeUnit(session, resourceId, units, plan, disableUnitHook),
       );
     }
     const { cib } = await transact(session, resourceId, plan, {
