@@ -13,7 +13,7 @@ import { confirmOwner } from "../lifecycle/renames";
 import { predecessorOf } from "../lifecycle/replacements";
 
 export async function create(context: HandlerContext, news: Properties): Promise<{ id: string; outs: Properties }> {
-  const { deployment, type, urn } = context;
+  const { deployment, type } = context;
   const session = deployment.session(asInputs(news).connection);
   const inputs = asInputs({ ...withoutHiddenInputs(news), ...stackField(session, type) });
   const id = inputs.resourceId;

@@ -28,7 +28,7 @@ export async function update(
   olds: Properties,
   news: Properties,
 ): Promise<{ outs: Properties }> {
-  const { deployment, type, urn } = context;
+  const { deployment, type } = context;
   const session = deployment.session(asInputs(news).connection);
   const inputs = asInputs({ ...withoutHiddenInputs(news), ...stackField(session, type) });
   const previous = asInputs(withoutHiddenInputs(olds));
