@@ -16,7 +16,7 @@ import { missingAfter, startRelay } from "../../harness/mail/relay";
 import { REPO } from "../../harness/places";
 import { deployWithBmcs } from "../../harness/production/example";
 import { nodes, runOn } from "../../harness/production/guide";
-import { startNode, stopNode } from "../../lab";
+import { startNode, stopNode, type Lab } from "../../lab";
 
 const page = readFileSync(join(REPO, "docs/operating/debian-upgrade.md"), "utf8");
 const blocks = page.replace("full-upgrade", "$& --yes").match(/(^ {4}.*\n)+/gm)!;
@@ -53,6 +53,11 @@ async function forgetTheCopy(project: Project, node: string) {
   }
 }
 
+async function printJournals(lab: Lab, since: number) {
+  const journal = `journalctl --output short-precise --since @${Math.floor(since / 1000)}`;
+  for (const node of nodes) console.log(await runOn(lab, node, `${journal} | sed -E '/ (postfix\\/|sshd)/d'`));
+}
+
 for (const standby of ["cold", "hot"])
   test(`from Debian 12 to 13 in ${standby} standby`, async (t) => {
     assert.equal(blocks.length, 8);
@@ -65,6 +70,7 @@ for (const standby of ["cold", "hot"])
     const accepted: string[] = [];
     const step = (name: string, work: () => Promise<unknown>, { mayRefuse = false } = {}) =>
       t.test(name, async () => {
+        const began = Date.now();
         const load = startLoad(lab, { recipient, seconds: [3, 5] });
         const prober = startProber(lab, t.signal, 250);
         try {
@@ -79,7 +85,9 @@ for (const standby of ["cold", "hot"])
         console.log(
           `${name}: ${describeLoad(summary)}, ${(prober.outageSince(0) / 1000).toFixed(1)} s without a greeting`,
         );
-        assert.equal(summary.broken + (mayRefuse ? 0 : summary.refused), 0, summary.errors.join("\n"));
+        const errors = summary.broken + (mayRefuse ? 0 : summary.refused);
+        if (errors > 0) await printJournals(lab, began);
+        assert.equal(errors, 0, summary.errors.join("\n"));
       });
     const restarted = standby === "hot" ? "smtp_service-clone" : "smtp_service";
     const restart = () => runOn(lab, "node-01", `pcs resource restart ${restarted}`);
