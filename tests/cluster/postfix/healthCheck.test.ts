@@ -182,8 +182,15 @@ test(`the health check of a cold standby (${suite})`, async (t) => {
     const next = await addressLeaves(lab, node);
     await waitForResults(lab, { [node]: "banned", [next]: "passed" });
     await sh(lab, node, `${unblockCheck}; attrd_updater --name smtp_check --delete --node ${node}`);
+    await eventually("the agent to forget the fault", async () => {
+      const attributes = await sh(lab, node, `cibadmin --query --xpath "//node_state[@uname='${node}']"`);
+      return !attributes.includes("smtp_check_reason") || undefined;
+    });
     await sh(lab, node, "crm_resource --wait");
-    await waitForResults(lab, { [await smtpStack.serves(lab)]: "passed" });
+    const active = await smtpStack.serves(lab);
+    // The third node has failed in the previous test. It bans itself when it sees that this one is the better standby.
+    await eventually("a pass", async () => (await results(lab))[active] === "passed" || undefined);
+    assert.equal((await results(lab))[node], node === active ? "passed" : undefined);
   });
 
   await t.test("with acceptsMail, such a queue moves the stack, and bans its node until it is repaired", async () => {
