@@ -188,8 +188,8 @@ test(`the health check of a cold standby (${suite})`, async (t) => {
     });
     await sh(lab, node, "crm_resource --wait");
     const active = await smtpStack.serves(lab);
-    // The third node has failed in the previous test. It bans itself when it sees that this one is the better standby.
-    await eventually("a pass", async () => (await results(lab))[active] === "passed" || undefined);
+    // The third node is not compared: it has failed in the previous test, and may now ban itself as the worse standby.
+    await eventually("the check to pass", async () => (await results(lab))[active] === "passed" || undefined, 90);
     assert.equal((await results(lab))[node], node === active ? "passed" : undefined);
   });
 
