@@ -2,13 +2,15 @@
 
 import os
 import time
+from pathlib import Path
 
 import pytest
 
 from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.pacemaker import cluster
+from pulumi_pacemaker.delivery import pauses
+from pulumi_pacemaker.pacemaker import background, cluster, ocf
 from pulumi_pacemaker.postfix import instance
-from pulumi_pacemaker.tasks import drain
+from pulumi_pacemaker.tasks import drain, pause, rules
 from pulumi_pacemaker.tasks.stack import Stack
 
 ADDRESS = """<primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2">
@@ -60,6 +62,25 @@ def planned_stops(monkeypatch, configuration=COLD, stops="mx@a ip@a", failed="",
 )
 def test_which_stops_wait_for_sessions(monkeypatch, facts, expected):
     assert planned_stops(monkeypatch, **facts) == expected
+
+
+def test_a_pause_has_an_owner_while_the_background_process_takes_it_over(monkeypatch, tmp_path):
+    """A monitor may run between any two steps, and ends a pause that has no owner."""
+    tables, seen_abandoned = [], []
+
+    def write_text_in_two_steps(path, text):
+        with path.open("w") as file:
+            if tables:
+                seen_abandoned.append(pauses.is_abandoned("mx"))
+            file.write(text)
+
+    monkeypatch.setenv("OCF_RESKEY_ports", "25")
+    monkeypatch.setattr(ocf, "state_folder", lambda: tmp_path)
+    monkeypatch.setattr(rules, "replace", lambda name, content: tables.append(name))
+    monkeypatch.setattr(background, "spawn", lambda announce, work: announce())
+    monkeypatch.setattr(Path, "write_text", write_text_in_two_steps)
+    pause.begin("mx", {"192.0.2.25"}, 0)
+    assert seen_abandoned == [False]
 
 
 def write(path, seconds_from_now):

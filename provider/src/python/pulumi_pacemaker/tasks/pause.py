@@ -68,10 +68,15 @@ def end_if_abandoned(service: str, tables: Set[str]) -> None:
         end(service)
 
 
+def take_ownership(service: str) -> None:
+    """The file is replaced in one step, because a monitor that found it empty would end the pause."""
+    background.replace(pauses.owner_file(service), str(os.getpid()))
+
+
 def begin(service: str, addresses: Set[str], end_of_grace: float) -> None:
     """Pauses new connections, and starts the process that keeps up the pause and ends it."""
     table = rules.pause_table(addresses, ports())
-    pauses.owner_file(service).write_text(str(os.getpid()))
+    take_ownership(service)
     rules.replace(pauses.table_name(service), table)
 
     def work() -> None:
@@ -82,7 +87,7 @@ def begin(service: str, addresses: Set[str], end_of_grace: float) -> None:
             if pauses.owner_of(service) in (None, os.getpid()):
                 end(service)
 
-    background.spawn(lambda: pauses.owner_file(service).write_text(str(os.getpid())), work)
+    background.spawn(lambda: take_ownership(service), work)
 
 
 def keep_up(service: str, addresses: Set[str], table: str, deadline: float) -> None:
