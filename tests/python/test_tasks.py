@@ -3,6 +3,7 @@
 import os
 import time
 from pathlib import Path
+from typing import List
 
 import pytest
 
@@ -66,7 +67,8 @@ def test_which_stops_wait_for_sessions(monkeypatch, facts, expected):
 
 def test_a_pause_has_an_owner_while_the_background_process_takes_it_over(monkeypatch, tmp_path):
     """A monitor may run between any two steps, and ends a pause that has no owner."""
-    tables, seen_abandoned = [], []
+    tables: List[str] = []
+    seen_abandoned = []
 
     def write_text_in_two_steps(path, text):
         with path.open("w") as file:
