@@ -1,13 +1,6 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import {
-  sectionsRelevantToDiff,
-  compareVersions,
-  mayBeReferenced,
-  parseCib,
-  parseCibHeader,
-  type Cib,
-} from "../../provider/src/model/cib";
+import { compareVersions, mayBeReferenced, parseCib, parseCibHeader } from "../../provider/src/model/cib";
 import { isDisabled, hasStagedMark } from "../../provider/src/marks/staged";
 import { cibWith, fixture, suites } from "./fixtures";
 
@@ -234,11 +227,4 @@ test("CIB versions are compared numerically by field", () => {
   assert.ok(compareVersions(version(1, 0, 0), version(0, 99, 99)) > 0);
   assert.ok(compareVersions(version(0, 1, 2), version(0, 1, 10)) < 0);
   assert.equal(compareVersions(version(0, 1, 2), version(0, 1, 2)), 0);
-});
-
-test("sectionsRelevantToDiff includes a section that the diff creates", () => {
-  const diff = `<diff format="2"><change operation="create" path="/cib/configuration" position="4"><alerts><alert id="a" path="/a"/></alerts></change></diff>`;
-  const about = (more: string) =>
-    sectionsRelevantToDiff({ text: `<configuration><resources/>${more}</configuration>` } as Cib, diff);
-  assert.notEqual(about(""), about(`<alerts><alert id="b" path="/b"/></alerts>`));
 });

@@ -329,28 +329,6 @@ function parseOperations(element: XmlElement, { elements }: ConfigurationIndex):
   });
 }
 
-/** The configuration sections that hold cluster settings, as opposed to resources, constraints and tags. */
-const settingsSections = ["crm_config", "nodes", "rsc_defaults", "op_defaults", "fencing-topology", "acls", "alerts"];
-
-/**
- * Returns the XML of the CIB sections that a diff depends on: resources, constraints, tags, and each settings section
- * that the diff touches. Changes are planned from these sections, and a diff addresses elements by position. So if this
- * text is the same in two CIBs, the plan and the diff are valid for both.
- */
-export function sectionsRelevantToDiff({ text }: Cib, diff: string): string {
-  return [
-    "resources",
-    "constraints",
-    "tags",
-    ...settingsSections.filter((section) =>
-      // If the diff creates the section, the section appears as an element in the diff and not in a path.
-      new RegExp(`/configuration/${section}\\b|<${section}[\\s/>]`).test(diff),
-    ),
-  ]
-    .map((section) => new RegExp(`<${section}(\\s[^>]*)?(/>|>[\\s\\S]*</${section}>)`).exec(text)?.[0] ?? "")
-    .join("\n");
-}
-
 /**
  * Returns the id of a resource and, if it is a group member, the ids of the later members, which can run only while it
  * runs.

@@ -1,4 +1,4 @@
-/** Our use of crm_simulate and crm_verify, whose output differs between the releases. All of it works on copies of the CIB. */
+/** Our use of crm_simulate, crm_verify and crm_diff, whose output differs between the releases, on copies of the CIB. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { execOnNode, type Lab } from "../../../lab";
@@ -11,9 +11,11 @@ import {
 import { extendStagingScript, buildStagingScript } from "../../../provider/src/cluster/transaction/stage";
 import { parseStagingOutput } from "../../../provider/src/cluster/transaction/stagingOutput";
 import { parseCib } from "../../../provider/src/model/cib";
+import { sectionsRelevantToDiff } from "../../../provider/src/model/diffScope";
 import { parseSimulatedActions } from "../../../provider/src/model/simulatedActions";
 import { parseStatus } from "../../../provider/src/model/status";
 import { descendants, parseXml } from "../../../provider/src/model/xml";
+import { removeClusterMarks, setProperties, writeClusterMarks } from "../../../provider/src/pcs/commands";
 import { bothSuites, cibText, freshLab } from "../../../harness/cluster";
 import { stageOn } from "./staging";
 
@@ -179,6 +181,31 @@ for (const suite of bothSuites("trixie"))
         assert.match(message ?? "", /^crm_verify on node-01 rejected the changed configuration .*\n.*new-2/);
         assert.doesNotMatch(message!, /old-2|STONITH/);
       });
+
+    await t.test(
+      "a diff of our marks stays valid if someone else sets a property, and a diff of a property does not",
+      async () => {
+        const unmarked = withoutFencing(await cibText(lab));
+        const mark = `<nvpair id="a" name="a" value="1"/>`;
+        const markedWith = (pairs: string) =>
+          unmarked.replace(
+            "</crm_config>",
+            `<cluster_property_set id="pulumi-cluster-marks">${pairs}</cluster_property_set>$&`,
+          );
+        for (const [text, commands, staysValid] of [
+          [unmarked, [plain, writeClusterMarks({ a: "1" })], true],
+          [markedWith(mark), [writeClusterMarks({ a: "2", b: "1" })], true],
+          [markedWith(mark), [removeClusterMarks(["a"])], true],
+          [unmarked, [setProperties({ "batch-limit": "7" }), writeClusterMarks({ a: "1" })], false],
+        ] as const) {
+          const { staged } = await stageOn(lab, text, commands);
+          assert.ok("diff" in staged && staged.diff.includes("pulumi-cluster-marks"), JSON.stringify(staged));
+          const later = text.replace("</cluster_property_set>", `<nvpair id="other" name="other" value="1"/>$&`);
+          const [planned, current] = [text, later].map((one) => sectionsRelevantToDiff(parseCib(one), staged.diff));
+          assert.equal(planned === current, staysValid, staged.diff);
+        }
+      },
+    );
 
     await t.test("crm_verify allows deleting the only fencing device", async () => {
       const remove = ["cibadmin", "--delete-all", "--force", "--xpath", `//primitive[@id="power"]`];

@@ -6,7 +6,7 @@ import type { Observation } from "../observation";
 import type { ChangeOptions, Plan } from "./plan";
 import { push, refreshCibVersion } from "./push";
 import { deprioritizeNode } from "../nodes/nodeSet";
-import { sectionsRelevantToDiff } from "../../model/cib";
+import { sectionsRelevantToDiff } from "../../model/diffScope";
 import { recordCreatedObject, claimLostCreates, warnOfReplayedCreate } from "./replay";
 import { warmUpPcsRunner } from "./stageOnNode";
 import { awaitReservedSlots, batchWindowMs } from "./batchSlots";
