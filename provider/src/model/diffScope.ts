@@ -1,4 +1,4 @@
-/** Finds the parts of a CIB that a diff depends on, so that a change of any other part does not invalidate the diff. */
+/** Finds the parts of a CIB that must be unchanged for a staged diff to be pushed again after another writer's change. */
 import { clusterMarksSetId } from "../pcs/commands";
 import type { Cib } from "./cib";
 import { configurationOf } from "./settings";
@@ -15,19 +15,19 @@ const marksPath = `${propertiesPath}/cluster_property_set[@id='${clusterMarksSet
  * that the diff touches. Changes are planned from these sections, and a diff addresses elements by position. So if this
  * text is the same in two CIBs, the plan and the diff are valid for both.
  *
- * Our marks count as a section of their own. They are in `crm_config`, and each create writes one, but that does not
- * make it depend on the cluster properties, which operators and resource agents write.
+ * The property set `pulumi-cluster-marks` counts as a section of its own, although it is in `crm_config`. Each create
+ * writes an owner mark there, and would otherwise conflict with every change of a cluster property.
  */
 export function sectionsRelevantToDiff(cib: Cib, diff: string): string {
-  return ["resources", "constraints", "tags", ...settingsSections.filter((section) => touches(diff, section))]
+  return ["resources", "constraints", "tags", ...settingsSections.filter((section) => touchesSection(diff, section))]
     .map((section) =>
-      section === "crm_config" && leavesProperties(diff) ? marksAmongSets(cib) : sectionText(cib, section),
+      section === "crm_config" && touchesOnlyMarksInCrmConfig(diff) ? marksAndSetIds(cib) : sectionText(cib, section),
     )
     .join("\n");
 }
 
-/** If the diff creates the section, the section appears as an element in the diff and not in a path. */
-function touches(diff: string, section: string): boolean {
+/** Whether a diff changes a CIB section. The section is in the path of a change, or is an element that it creates. */
+function touchesSection(diff: string, section: string): boolean {
   return new RegExp(`/configuration/${section}\\b|<${section}[\\s/>]`).test(diff);
 }
 
@@ -35,23 +35,26 @@ function sectionText({ text }: Cib, section: string): string {
   return new RegExp(`<${section}(\\s[^>]*)?(/>|>[\\s\\S]*</${section}>)`).exec(text)?.[0] ?? "";
 }
 
-/** Whether the diff changes nothing in `crm_config` but our marks. */
-function leavesProperties(diff: string): boolean {
+/** Whether all changes that a diff makes in `crm_config` are in the property set `pulumi-cluster-marks`. */
+function touchesOnlyMarksInCrmConfig(diff: string): boolean {
   const xml = /<diff[\s\S]*<\/diff>/.exec(diff)![0];
   return children(parseXml(xml), "change").every(
-    (change) => changesMarks(change) || !touches(renderXml(change), "crm_config"),
+    (change) => isChangeOfMarks(change) || !touchesSection(renderXml(change), "crm_config"),
   );
 }
 
-function changesMarks(change: XmlElement): boolean {
+function isChangeOfMarks(change: XmlElement): boolean {
   const { operation, path = "" } = change.attributes;
   const createsSet =
     operation === "create" && child(change, "cluster_property_set")?.attributes.id === clusterMarksSetId;
   return path.startsWith(marksPath) || (path === propertiesPath && createsSet);
 }
 
-/** Returns the XML of our marks, and the ids of the other property sets, which determine the position of the marks. */
-function marksAmongSets(cib: Cib): string {
+/**
+ * Returns the XML of the property set `pulumi-cluster-marks`, and only the ids of the other property sets. A diff inserts
+ * a set by position, so it depends on which sets exist, but not on their values.
+ */
+function marksAndSetIds(cib: Cib): string {
   return children(child(configurationOf(cib), "crm_config"), "cluster_property_set")
     .map((set) => (set.attributes.id === clusterMarksSetId ? renderXml(set) : set.attributes.id))
     .join("\n");
