@@ -6,7 +6,7 @@ import { execOnNode, type Lab } from "../../lab";
 /** What the agent is called, and the password that it asks for. */
 export const fenceAgent = { name: "fence_lab", password: "canary-of-a-device" };
 
-/** Switches a node off by ssh, as a power switch would. With `broken`, it says that it could not. */
+/** Switches a node off by ssh, as a power switch would. With `broken`, it says that it could not. It has no plug "unwired". */
 export const fenceAgentText = `#!/usr/bin/python3
 import subprocess, sys
 given = dict(line.strip().split("=", 1) for line in sys.stdin if "=" in line) if "-o" not in sys.argv else {"action": sys.argv[sys.argv.index("-o") + 1]}
@@ -26,7 +26,7 @@ if action in ("metadata", "meta-data"):
 <actions><action name="on" automatic="0"/><action name="off"/><action name="reboot"/><action name="status"/><action name="list"/><action name="monitor"/><action name="metadata"/><action name="validate-all"/></actions>
 </resource-agent>""")
     sys.exit(0)
-if given.get("password") != "${fenceAgent.password}":
+if given.get("password") != "${fenceAgent.password}" or node == "unwired":
     sys.exit(1)
 if action in ("off", "reboot"):
     if given.get("broken") == "true":

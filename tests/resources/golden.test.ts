@@ -168,14 +168,15 @@ for (const recording of recordings.map(readRecording).filter(({ configurationBef
       return resources;
     }
 
-    test("passes check unchanged and has no diff", async () => {
+    test("passes check unchanged, and has a diff only for a node that it has missed", async () => {
       for (const { id, handlers, inputs, outputs } of recorded()) {
         const checked = await handlers.check(inputs, inputs);
         assert.deepEqual(checked, { inputs: own(inputs), failures: [] }, id);
         // `waits` is compared with the constraints that a running program announces, and no program runs here.
         const state = { ...outputs, waits: undefined };
         const diff = await handlers.diff(id, state, checked.inputs);
-        assert.deepEqual([id, diff.changes, diff.replaces], [id, false, []]);
+        const hasMissedNode = [outputs.pendingNodes, outputs.unfencedNodes].some(Array.isArray);
+        assert.deepEqual([id, diff.changes, diff.replaces], [id, hasMissedNode, []]);
       }
     });
 

@@ -209,7 +209,7 @@ async function upgradeAgents(t: TestContext, recording: Recording) {
 
   await t.test("adopt recognizes the new agents", assertAdoptable);
   await t.test("after that, preview, up and refresh change nothing", () => assertNothingChanges(project, recording));
-  if (recording.name === recordings.at(-1))
+  if (recording.name === "format-7")
     await t.test("a failover works to a node with the released agents, and away from it", async () => {
       const { files } = recording.cluster.nodes["node-02"]!;
       await restoreFiles(
@@ -231,6 +231,39 @@ async function upgradeAgents(t: TestContext, recording: Recording) {
   await t.test("destroy removes everything", async () => {
     await assertDestroysEverything(project, recording);
     assert.deepEqual(await onEveryNode(lab, "find /usr/lib/ocf -path '*pulumi-pacemaker/*'"), everywhere(lab, ""));
+  });
+}
+
+/** For a stack with a node that has missed a change, and a fencing device that lacks the plug of another node. */
+async function upgradeMarks(t: TestContext, recording: Recording) {
+  const lab = await freshLabForChecks(t, recording.cluster.suite);
+  await restoreCluster(t, lab, recording);
+  await waitForResults(lab, { "node-01": "passed" });
+  const project = await importStack(t, lab, recording);
+  // The state was recorded on other machines, and a delete is refused there until a refresh.
+  succeeded(await project.refresh());
+  const marks = async () => new Set((await effectiveConfiguration(lab)).match(/pulumi-(outdated|current|unfenced)/g));
+
+  await t.test("the check reads both marks", async () => {
+    assert.equal((await marks()).size, 3);
+    const { stdout } = await ours(lab, ["explain"]);
+    assert.match(stdout, /node-03 lacks the current files of smtp_postfix/);
+    assert.match(stdout, /power.*node-02|node-02.*power/);
+  });
+
+  await t.test("a plain up gives the outdated node its files, and nothing restarts", async () => {
+    const before = await activity(lab, recording);
+    const operations = await Operations.watch(lab);
+    await assertUnnoticed(lab, async () => void succeeded(await project.up()));
+    assert.deepEqual(await operations.words(), []);
+    assert.deepEqual((await activity(lab, recording)).processes, before.processes);
+    assert.equal(await sh(lab, "node-03", "postconf -h smtpd_banner"), "$myhostname recorded\n");
+    assert.deepEqual(await marks(), new Set(["pulumi-unfenced"]));
+  });
+
+  await t.test("destroy removes everything", async () => {
+    await assertDestroysEverything(project, recording);
+    assert.deepEqual(await marks(), new Set());
   });
 }
 
@@ -331,6 +364,7 @@ for (const recording of recordings.map(readRecording)) {
   for (const suite of onlyOn(cluster.suite))
     test(`an upgrade from ${name} takes over the running cluster (${suite})`, (t) => {
       if (configurationBefore === undefined) return upgradeFormedCluster(t, recording);
+      if (recording.configuration.includes("pulumi-outdated-")) return upgradeMarks(t, recording);
       if (recording.program.includes("autoDrain:")) return upgradeAgents(t, recording);
       if (recording.program.includes("requires:")) return upgradeRequires(t, recording);
       return upgrade(t, recording, configurationBefore);

@@ -10,8 +10,9 @@
  * gets the program with every other resource type (format 2), and is reset before and afterwards. With the variant
  * `requires`, it gets a hot standby with required services instead (format 4), and with `acceptsMail` a cold standby
  * with a service on every node (format 5). With `agents`, it gets a health check, a grace period and the automatic drain
- * (format 6), and with `readme` the README's program with a `postfix` input (format 7). Add the name to `recordings` in
- * recording.ts.
+ * (format 6), and with `readme` the README's program with a `postfix` input (format 7). With `marks`, that program also
+ * has a fencing device that lacks the plug of node-02, and node-03 misses a change of the files (format 8). Add the name
+ * to `recordings` in recording.ts.
  *
  * A lab with `--stage bare --nodes 3 --virtual 2` gets a watchdog and a replicated spool (format 4). Its disks and
  * certificates are not recorded: tests/cluster/formation/replicated.test.ts opens that state.
@@ -24,14 +25,15 @@ import { dirname, join, resolve } from "node:path";
 import { after, test, type TestContext } from "node:test";
 import { format } from "prettier";
 import { withoutKeys } from ".";
-import { labReset, requireLab, type Lab } from "../../../../lab";
+import { labReset, requireLab, waitMissed, waitOnline, type Lab } from "../../../../lab";
 import { REPO } from "../../../../harness/places";
 import { sourceOf } from "../../../../harness/machines/program";
-import { everyTypeProgram, prepareLab } from "../../everyType/program";
+import { everyTypeProgram, installFenceAgentFor, prepareLab } from "../../everyType/program";
 import { waitUntilIdle } from "../../everyType/snapshot";
 import {
   cib,
   copyModules,
+  fenceAgent,
   makeProject,
   nothingChanged,
   onEveryNode,
@@ -120,11 +122,19 @@ new pacemaker.LocationConstraint("smtp-location", {
 });
 `;
 
+const withMarks = `${fromReadme}
+new pacemaker.StonithDevice("power", {
+  connection, agent: "${fenceAgent.name}", hosts: { "node-01": "node-01", "node-02": "unwired", "node-03": "node-03" },
+  options: { switch: "one", password: "${fenceAgent.password}" },
+}, { dependsOn: smtp });
+`;
+
 const variants: Readonly<Record<string, string>> = {
   requires: withRequires,
   acceptsMail: withAcceptsMail,
   agents: withAgents,
   readme: fromReadme,
+  marks: withMarks,
 };
 
 /** Files that are newer than this one were written while the program ran. */
@@ -204,7 +214,7 @@ function modulesOf(t: TestContext, checkout: string): string {
 const [labName, name, givenCheckout = REPO, variant] = process.argv.slice(2);
 if (!labName || !name || !/^[\w-]+$/.test(name) || (variant !== undefined && !Object.hasOwn(variants, variant))) {
   console.error(
-    "Usage: record.ts LAB NAME [CHECKOUT [requires|acceptsMail|agents|readme]], with a NAME such as format-3",
+    "Usage: record.ts LAB NAME [CHECKOUT [requires|acceptsMail|agents|readme|marks]], with a NAME such as format-3",
   );
   process.exit(2);
 }
@@ -228,6 +238,7 @@ test(`record ${name}`, async (t) => {
   if (isCluster) {
     await labReset(lab);
     if (program === everyType) await prepareLab(t, lab);
+    if (program === withMarks) await installFenceAgentFor(t, lab);
   }
   const configurationBefore = isCluster ? await exportConfiguration(lab) : undefined;
   const enabledBefore = await enabledUnits(lab);
@@ -235,14 +246,25 @@ test(`record ${name}`, async (t) => {
   t.after(() => onEveryNode(lab, `rm -f ${stamp}`));
 
   const project = await makeProject(t, lab, {
-    program,
+    program: program === withMarks ? program.replace("recorded", "outdated") : program,
     name: isVirtual ? "machines" : "golden",
     nodeModules: modulesOf(t, checkout),
   });
   succeeded(await project.up([], { timeoutSeconds: 1500 }));
   await waitUntilIdle(lab);
   // A resource that waited for its constraints has its active node only after a refresh.
-  nothingChanged(await project.up(["--refresh"]));
+  if (program !== withMarks) nothingChanged(await project.up(["--refresh"]));
+  else {
+    succeeded(await project.refresh());
+    // A boot would remove the stamp, and write files of its own.
+    await onNode(lab, "node-03", "systemctl", "stop", "pacemaker", "corosync", "ssh");
+    await waitMissed(lab, "node-03");
+    project.writeProgram(program);
+    succeeded(await project.up());
+    await onNode(lab, "node-03", "systemctl", "start", "ssh", "pacemaker");
+    await waitOnline(lab);
+    await waitUntilIdle(lab);
+  }
 
   const { credentials } = (await project.outputs()) as { credentials?: Credentials };
   const state = withoutKeys(lab, await project.exportText(true), credentials);

@@ -19,7 +19,15 @@ import { onEveryNode, onNode } from "../../../../harness/cluster";
 import { withCredentials, type Credentials } from "./credentials";
 
 /** The names of the recordings. "format-2" was written by commit 4d8eda8; later ones name their commit. */
-export const recordings: readonly string[] = ["format-2", "format-3", "format-4", "format-5", "format-6", "format-7"];
+export const recordings: readonly string[] = [
+  "format-2",
+  "format-3",
+  "format-4",
+  "format-5",
+  "format-6",
+  "format-7",
+  "format-8",
+];
 
 /** A member whose group the recorded program does not declare. It keeps the mark `pulumi-staged` in the CIB. */
 export const waitingMember = { id: "waiting", group: "later" };
