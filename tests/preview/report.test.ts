@@ -76,6 +76,7 @@ const shadow = {
       { resource: "theirs", action: "move", blocked: false, source: "two", target: "one" },
     ],
   ],
+  foundRunning: new Map(),
   skippedCommands: [
     { node: "two", argv: ["/usr/bin/systemctl", "disable", "web.service"] },
     ...["two", "one"].map((node) => ({ node, argv: ["/usr/bin/systemctl", "stop", "late.service"] })),

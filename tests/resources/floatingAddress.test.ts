@@ -161,7 +161,7 @@ describe("a floating address is accepted", () => {
       inputs("192.0.2.254", { options: { network_namespace: "tenant" } }),
     ])
       assert.deepEqual(reasons(await floatingIp.check({}, given)), [], given.ip);
-    assert.equal(stderr.text, "");
+    assert.match(stderr.text, /^(expected: web_ip: node-02 has \S+80 already\. The cluster takes it over there.*\n){4}$/);
   });
 
   test("without a query if the cluster has it already, also while its resource is replaced", async () => {

@@ -31,7 +31,7 @@ async function setting(greeting: string) {
   const verify = { banner: "mail.example.org", from: ["passive"] };
   const group = { connection, resourceId: "smtp", members: ["smtp_ip"], verify };
   await floatingIp.create(address);
-  const dialogueCount = () => cluster.log.filter((line) => line.includes("python3")).length;
+  const dialogueCount = () => cluster.log.filter((line) => line.includes("python3 - {")).length;
   return { cluster, says, address, group, dialogueCount };
 }
 
@@ -39,7 +39,7 @@ describe("verify", () => {
   test("checks the address of a started group from a passive node", async () => {
     const { cluster, group } = await setting("220 mail.example.org ESMTP");
     await resourceGroup.create(group);
-    const [dialogueCommand, ...more] = cluster.log.filter((line) => line.includes("python3"));
+    const [dialogueCommand, ...more] = cluster.log.filter((line) => line.includes("python3 - {"));
     assert.deepEqual(more, []);
     const { node, given } =
       /^(?<node>\S+): .*python3 - (?<given>.*)$/.exec(dialogueCommand ?? "")?.groups ?? assert.fail(dialogueCommand);

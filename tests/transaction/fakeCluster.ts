@@ -98,6 +98,8 @@ export class FakeCluster {
   readonly properties: Values = {};
   /** The values of the property set `pulumi-cluster-marks`. */
   readonly marks: Values = {};
+  /** By address: the Ethernet addresses of the machines outside the cluster that answer for it. */
+  readonly claimants: Record<string, string[]> = {};
   /** By tag: the ids that it names. */
   readonly tags = new Map<string, string[]>();
   /** The patches that were applied: the commands of each. */
@@ -236,6 +238,7 @@ export class FakeCluster {
       case "/usr/sbin/cibadmin":
         return words[0] === "--query" ? ok(this.cib()) : this.patch(stdin);
       case "/bin/sh":
+        if (stdin.includes('run("pulumi_pacemaker.network.claims"')) return ok(JSON.stringify(this.claimants));
         return words[2] === "network" ? ok(this.network(node)) : this.stage(stdin);
       case "/usr/bin/systemctl":
         return this.systemctl(node, words);

@@ -6,12 +6,20 @@
 import type { NodeClient } from "../cluster/nodes/nodeSet";
 import type { Observation } from "../cluster/observation";
 import { PacemakerError } from "../common/errors";
+import { isLeftRunning } from "../marks/serving";
+import type { Cib } from "../model/cib";
 import { parseSimulatedActions } from "../model/simulatedActions";
 import type { ClusterStatus } from "../model/status";
 import { indent } from "../common/reporter";
 import { observe, type ClusterReader } from "../cluster/cibReader";
 import { findOperatorHold, nodeMaintenanceHold, type OperatorHold } from "../diagnosis/explain";
 import { simulate } from "../cluster/simulate";
+
+/** A resource that is unmanaged for its takeover is not held by an operator, so its failed check stays an error. */
+function findHold(status: ClusterStatus, cib: Cib, resources: readonly string[]): OperatorHold | undefined {
+  const others = resources.filter((id) => !isLeftRunning(cib, id));
+  return findOperatorHold(status, cib, others);
+}
 
 /** Warns that the change will not take effect yet, if Pacemaker does not manage one of the resources. */
 export function warnIfHeld(
@@ -20,7 +28,7 @@ export function warnIfHeld(
   { status, cib }: Pick<Observation, "status" | "cib">,
   resources: readonly string[],
 ): void {
-  const hold = findOperatorHold(status, cib, resources);
+  const hold = findHold(status, cib, resources);
   if (hold) warnChangeDeferred(session, label, hold);
 }
 
@@ -48,10 +56,10 @@ export async function tolerateStartIfHeld(
   if (!observation) return undefined;
   const { status, cib } = observation;
   const stoppedIds = resources.filter((id) => !isRunning(status, id));
-  const managedIds = stoppedIds.filter((id) => !findOperatorHold(status, cib, [id]));
-  if (managedIds.length === 0) return findOperatorHold(status, cib, resources) && status;
+  const managedIds = stoppedIds.filter((id) => !findHold(status, cib, [id]));
+  if (managedIds.length === 0) return findHold(status, cib, resources) && status;
   const hold = await findIndirectHold(observation, managedIds);
-  if (hold && !findOperatorHold(status, cib, resources)) warnChangeDeferred(session, label, hold);
+  if (hold && !findHold(status, cib, resources)) warnChangeDeferred(session, label, hold);
   return hold && status;
 }
 
@@ -72,7 +80,7 @@ export async function tolerateCheckIfHeld(
   const { status, cib } = observation;
   const primitiveIds = resources.filter((id) => cib.primitives.has(id));
   const allRunning = primitiveIds.length > 0 && primitiveIds.every((id) => isRunning(status, id));
-  const hold = allRunning && findOperatorHold(status, cib, primitiveIds);
+  const hold = allRunning && findHold(status, cib, primitiveIds);
   if (!hold) return undefined;
   session.reporter.warn(
     label,
@@ -128,7 +136,7 @@ function findAllOperatorHolds({ status, cib }: Pick<Observation, "status" | "cib
   const idsOnOtherNodes = [...status.resources.values()]
     .filter((resource) => !resource.nodes.some((node) => maintenanceNodes.includes(node)))
     .map(({ id }) => id);
-  const unmanaged = findOperatorHold(status, cib, idsOnOtherNodes);
+  const unmanaged = findHold(status, cib, idsOnOtherNodes);
   return [
     ...(maintenanceNodes.length > 0 ? [nodeMaintenanceHold(maintenanceNodes)] : []),
     ...(unmanaged ? [unmanaged] : []),

@@ -9,8 +9,8 @@ export function cleanUpResource(session: ClusterReader, id: string, node?: strin
   return clearHistory(session, "--cleanup", id, node);
 }
 
-/** Like `cleanUpResource`, but Pacemaker probes the resource on the node even if it knows of no failure there. */
-export function reprobeResource(session: ClusterReader, id: string, node: string): Promise<void> {
+/** Like `cleanUpResource`, but Pacemaker probes the resource even if it knows of no failure. */
+export function reprobeResource(session: ClusterReader, id: string, node?: string): Promise<void> {
   return clearHistory(session, "--refresh", id, node);
 }
 

@@ -3,7 +3,7 @@ import { PromiseCache } from "../common/promiseCache";
 import type { AgentValidation } from "../model/agent";
 import type { AgentMetadata } from "../model/metadata";
 import type { NodeAddress } from "../model/network";
-import type { ReservedAddress } from "../model/reservedAddresses";
+import type { NodeNetwork, ReservedAddress } from "../model/reservedAddresses";
 import type { FenceAgent } from "../model/fenceAgent";
 
 export interface NetworkState {
@@ -20,6 +20,8 @@ export interface CachedNetworkState {
 }
 
 export interface AddressSurvey {
+  /** By node, or by host if its Pacemaker does not run. */
+  readonly networks: ReadonlyMap<string, NodeNetwork>;
   readonly reserved: readonly ReservedAddress[];
   /** What could not be found out, each with the reason. */
   readonly unknown: readonly string[];
@@ -38,6 +40,8 @@ export class NodeCache {
   readonly networkState = new Map<string, CachedNetworkState>();
   /** The addresses that machines need. It has one entry. */
   readonly addressSurvey = new PromiseCache<AddressSurvey>();
+  /** By address and interface: the answer that lists, by address, the other machines that have it. */
+  readonly addressClaims = new Map<string, Promise<Readonly<Record<string, readonly string[]>>>>();
   /** The floating addresses that the CIB has had in this run, by `placeKey`. A replacement removes one for a while. */
   readonly floatingAddresses = new Set<string>();
 }

@@ -1,4 +1,5 @@
 /** Collects the diagnostics that explain why resources have not started or stopped. */
+import { isLeftRunning } from "../marks/serving";
 import { isDisabled } from "../marks/staged";
 import { isFencingDevice, type Cib } from "../model/cib";
 import { indexByResource } from "../model/lookup";
@@ -156,6 +157,14 @@ function diagnoseHold(
   if (maintenance) return maintenance;
   const unmanaged = findUnmanagedResources(status, resources);
   if (unmanaged.length === 0) return undefined;
+  if (unmanaged.every(({ id }) => isLeftRunning(cib, id)))
+    return {
+      ...unmanagedDiagnostic(
+        unmanaged.map(({ id }) => id),
+        "pulumi up",
+      ),
+      text: `the takeover of ${unmanaged.map(({ id }) => id).join(", ")} is not complete, so Pacemaker does not manage it`,
+    };
   const evidence = configuration ?? { placement: parsePlacement(cib.text), now: Date.now() };
   // pcs accepts the ID of a bundle, but not the IDs of its containers.
   const ids = [...new Set(unmanaged.map(({ id }) => configuredIdOf(evidence.placement, id)))];

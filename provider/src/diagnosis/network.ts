@@ -93,6 +93,7 @@ export function diagnoseNetwork(inspection: ClusterInspection, view: NetworkView
       return [
         ...sites.flatMap((site) => diagnoseSite(inspection, address, site, sites)),
         ...diagnoseHolders(inspection, address, sites, splitOff.length > 0),
+        ...diagnoseClaimants(address, surveys),
       ];
     }),
   ];
@@ -152,6 +153,17 @@ function diagnoseHolders(
       ...(!isSplit && { remedy: commandRemedy(removal, "") }),
     },
   ];
+}
+
+function diagnoseClaimants({ id, ip }: SurveyedAddress, surveys: NetworkView["surveys"]): Diagnostic[] {
+  return [...surveys].flatMap(([node, survey]): Diagnostic[] => {
+    const macs = "error" in survey ? [] : (survey.claimants?.[ip] ?? []);
+    if (macs.length === 0) return [];
+    const text =
+      `another machine has ${ip} too, so clients may not reach ${node}: ${joinWithAnd(macs)} answers for it on the ` +
+      `network. Remove the address from that machine`;
+    return [{ code: "network-outage", subject: id, nodes: [node], details: ["claimed"], text }];
+  });
 }
 
 export function diagnoseFailedConnection({ addressId, address, port, node, reason }: FailedConnection): Diagnostic {

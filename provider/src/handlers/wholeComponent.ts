@@ -1,7 +1,8 @@
 /**
  * Refuses a new component as a whole. Without a preview, Pulumi checks and creates its parts one by one. One part could
  * then adopt its object, or overwrite its files, before another one is refused, and a destroy would delete that object.
- * So the first `check` of a part checks all of them, as a preview would.
+ * So the first `check` of a part checks all of them, as a preview would. It also does so if somebody serves at the
+ * component's address already, even after a preview, which cannot ask a cluster that the same update forms.
  */
 import { observeShared } from "../cluster/cibReader";
 import { haveCommonHost, type Connection } from "../common/connection";
@@ -14,6 +15,8 @@ import type { StoredResource } from "../pulumi/storedResources";
 import type { Deployment } from "../lifecycle/deployment";
 import { toCheckFailure, withoutHiddenInputs } from "../lifecycle/boundary";
 import { asInputs, sessionIfKnown, type HandlerContext } from "../lifecycle/context";
+import { isAddressInUse } from "../lifecycle/floatingAddress";
+import type { ClusterSession } from "../session/clusterSession";
 import type { ResourceType } from "../lifecycle/resourceType";
 import type { CheckFailure } from "../lifecycle/schema";
 
@@ -35,7 +38,7 @@ export async function findComponentFailures(
   const component = componentInfoOf(news);
   const { pulumi, componentFailures } = deployment;
   // A targeted run may leave out the part that would be refused.
-  if (!component || pulumi.previewWasShown() || pulumi.isTargeted()) return [];
+  if (!component || pulumi.isTargeted()) return [];
   const isNew = Object.keys(withoutHiddenInputs(olds)).length === 0;
   const failures =
     componentFailures.get(component.urn) ??
@@ -50,11 +53,14 @@ async function checkIfAdopting(
   checkNew: CheckNew,
 ): Promise<CheckFailure[]> {
   const parts = partsOf(component);
-  if (!parts[0]) return component.hasFailed ? [failedInputs] : [];
+  const isPreviewed = deployment.pulumi.previewWasShown();
+  if (!parts[0]) return component.hasFailed && !isPreviewed ? [failedInputs] : [];
   const session = deployment.session(connectionOf(parts[0]));
   // The checks and the creates of the parts report a cluster that does not answer.
   const observation = session.nodes.isReached ? await observeShared(session).catch(() => undefined) : undefined;
-  if (!observation || !parts.some((part) => isInCluster(observation.cib, part))) return [];
+  if (!observation) return [];
+  const isAdopting = !isPreviewed && parts.some((part) => isInCluster(observation.cib, part));
+  if (!isAdopting && !(await hasAddressInUse(deployment, session, parts))) return [];
   // A new part does not mean a new component: an update may add one, or create one again that an operator has deleted.
   const stored = await deployment.pulumi.storedResources();
   if (stored?.some((resource) => parts.some((part) => isStoredAs(resource, part)))) return [];
@@ -77,6 +83,18 @@ async function checkIfAdopting(
     if (failures.length > 0) return failures;
   }
   return [];
+}
+
+/** Whether a node or another machine has an address of the parts. */
+async function hasAddressInUse(
+  { resourceTypes }: Deployment,
+  session: ClusterSession,
+  parts: readonly ComponentPart[],
+): Promise<boolean> {
+  const addresses = parts.flatMap(({ type, inputs }) => resourceTypes.get(type)!.networkAddress?.(inputs) ?? []);
+  // The check of the address reports nodes that cannot be asked.
+  const answers = await Promise.all(addresses.map((address) => isAddressInUse(session, address).catch(() => false)));
+  return answers.includes(true);
 }
 
 /** Returns the connection as `check` stores it, so that both use one session. */

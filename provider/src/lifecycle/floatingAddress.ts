@@ -1,20 +1,25 @@
-/** Refuses a floating address that a node, or a machine on which the cluster depends, needs for itself. */
-import { observeShared } from "../cluster/cibReader";
+/** Refuses a floating address that a node needs for itself, or that another machine has. */
+import { isIP } from "node:net";
+import { findDisablingResource } from "../await/start";
 import { connectionOf, type Properties } from "../manifest/inputs";
 import { findPreflightError } from "../preflight/preflight";
-import { connectionAddresses, surveyAddresses } from "../preflight/reservedAddresses";
+import { connectionAddresses } from "../preflight/reservedAddresses";
 import { PacemakerError, refusedChange } from "../common/errors";
-import { floatingAddressesOf, placeKey, type FloatingAddress } from "../model/addresses";
+import { findClaimants } from "../preflight/claims";
+import { addressInUseRule } from "../lint/evidence";
+import { describeOtherManagers, findHolders } from "../model/heldAddresses";
+import { placeKey, type FloatingAddress } from "../model/addresses";
 import { findReserved, type ReservedAddress } from "../model/reservedAddresses";
 import type { ClusterSession } from "../session/clusterSession";
 import type { ResourceType } from "./resourceType";
 import { holdsUnknown, unknownValue } from "./schema";
+import { surveyIfNew } from "./servingNode";
 
 /**
  * Checks the address that a resource declares, unless the cluster has it as a floating address already. It warns of
  * what it could not find out.
  *
- * @throws PacemakerError (conflict) if a machine needs the address, or another kind if the nodes cannot be queried.
+ * @throws PacemakerError (conflict) if a machine needs or has the address, or another kind if the nodes cannot be queried.
  */
 export async function assertAddressMayFloat(
   session: ClusterSession,
@@ -24,12 +29,10 @@ export async function assertAddressMayFloat(
   const address = type.networkAddress?.(inputs);
   if (!address) return;
   const id = String(inputs.resourceId);
-  const { floatingAddresses, addressSurvey } = session.nodeCache;
-  const observation = await observeShared(session);
-  for (const held of floatingAddressesOf(observation.cib)) floatingAddresses.add(placeKey(held));
-  if (floatingAddresses.has(placeKey(address))) return;
+  const survey = await surveyIfNew(session, address);
+  if (!survey) return;
 
-  const { reserved, unknown } = await addressSurvey.get("", () => surveyAddresses(session, observation));
+  const { reserved, unknown, networks, observation } = survey;
   const refusal = refusalOf(id, address, reserved);
   if (refusal) throw refusal;
   if (unknown.length > 0)
@@ -37,6 +40,29 @@ export async function assertAddressMayFloat(
       id,
       `could not compare ${address.ip} with ${unknown.join("; ")}. Make sure that no machine has this address.`,
     );
+  for (const warning of describeOtherManagers(networks, address)) session.reporter.warnOnce(id, warning);
+
+  // An address that an operator has disabled does not start, so it can be prepared while the other machine serves.
+  const { program } = session;
+  if (findDisablingResource(observation.cib, id) || program.ignoredLintRules().includes(addressInUseRule)) return;
+  const declared = program
+    .allExclusiveValues()
+    .flatMap(([, values]) => values.flatMap((ip) => (isIP(ip) ? { ip } : [])));
+  const claimants = await findClaimants(session, observation, survey, address, declared);
+  if (claimants.length > 0)
+    throw refusedChange(
+      `${id}: a machine outside the cluster has ${address.ip}: ${claimants.join(" and ")} answers for it on the network. ` +
+        `Clients would reach either machine. Correct "ip", or remove the address there. To take it over from a server that ` +
+        `is in use, see docs/getting-started/migration.md. If the answer comes from a proxy, add "${addressInUseRule}" to pacemaker:ignore.`,
+    );
+}
+
+/** Whether a node or another machine has an address that the cluster does not manage. */
+export async function isAddressInUse(session: ClusterSession, address: FloatingAddress): Promise<boolean> {
+  const survey = await surveyIfNew(session, address);
+  if (!survey) return false;
+  if (findHolders(survey.networks, address).length > 0) return true;
+  return (await findClaimants(session, survey.observation, survey, address, [])).length > 0;
 }
 
 /**

@@ -174,3 +174,6 @@ export function memoizePerEvidence<Value>(
     return entry.value;
   };
 }
+
+/** The rule that reports an address which another machine has. Ignoring it also allows the create of such an address. */
+export const addressInUseRule = "address-elsewhere";

@@ -34,6 +34,8 @@ export interface NewHold extends Omit<Hold, "id"> {
    * dependencies.
    */
   readonly cause?: string;
+  /** Whether a ban also keeps Pacemaker from probing the resource. */
+  readonly preventsProbes?: boolean;
 }
 
 export function holdsIn({ constraints, memo }: Cib): readonly Hold[] {
@@ -84,7 +86,7 @@ export function holdOnNode(cib: Cib, hold: NewHold, node: string): PcsCommand[] 
 
 /** Returns the command that adds a hold which bans a resource from all nodes except `nodes`. */
 export function holdBanningAllExcept(cib: Cib, hold: NewHold, nodes: readonly string[] = []): PcsCommand[] {
-  const id = holdId(hold, "ban");
+  const id = holdId(hold, hold.preventsProbes ? "hide" : "ban");
   const comparisons: Record<string, string>[] =
     nodes.length === 0 ? [{ operation: "defined" }] : nodes.map((value) => ({ operation: "ne", value }));
   const ruleId = id.replace(/^pulumi-/, "pulumi-rule-");
@@ -97,7 +99,8 @@ export function holdBanningAllExcept(cib: Cib, hold: NewHold, nodes: readonly st
       children: [],
     })),
   };
-  return addUnlessPresent(cib, id, { name: "rsc_location", attributes: { id, rsc: hold.resource }, children: [rule] });
+  const attributes = { id, rsc: hold.resource, ...(hold.preventsProbes && { "resource-discovery": "never" }) };
+  return addUnlessPresent(cib, id, { name: "rsc_location", attributes, children: [rule] });
 }
 
 export function removeHolds(holds: readonly Hold[]): PcsCommand[] {

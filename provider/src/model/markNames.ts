@@ -16,3 +16,9 @@ export const stagedMark = "pulumi-staged";
  * member's own id if it will be standalone. The mark does not affect whether the resource runs.
  */
 export const movingMark = "pulumi-moves-to";
+
+/**
+ * The meta attribute of an address or a service that ran before the program declared it, until its takeover is complete.
+ * The value is the node on which it was found. See marks/serving.ts.
+ */
+export const servingMark = "pulumi-serves-on";

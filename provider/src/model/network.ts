@@ -11,6 +11,8 @@ export interface NodeAddress {
 /** One network interface in the output of `ip -json address show`. */
 export interface IpLink {
   ifname?: string;
+  /** The Ethernet address. */
+  address?: string;
   addr_info?: { local?: string; prefixlen?: number; scope?: string; dynamic?: boolean }[];
 }
 

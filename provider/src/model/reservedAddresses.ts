@@ -19,11 +19,22 @@ interface InterfaceAddress extends NodeAddress {
   readonly isDynamic: boolean;
 }
 
+/** An address in a file of keepalived or of a node's network configuration. */
+interface ConfiguredAddress {
+  /** Undefined if the login user cannot read the file. */
+  readonly ip: string | undefined;
+  readonly file: string;
+  readonly isKeepalived: boolean;
+}
+
 /** What one node reports about its network. */
 export interface NodeNetwork {
   readonly interfaces: readonly string[];
   /** The addresses of one kind on one interface are in the order in which they were added. */
   readonly addresses: readonly InterfaceAddress[];
+  /** The Ethernet addresses. */
+  readonly macs: readonly string[];
+  readonly configured: readonly ConfiguredAddress[];
   readonly gateways: readonly FloatingAddress[];
   /** The two ends of our ssh connection, as the node sees them. */
   readonly ssh: { readonly client: string; readonly server: string } | undefined;
@@ -45,6 +56,13 @@ export function parseNodeNetwork(output: string): NodeNetwork {
   return {
     interfaces: links.flatMap(({ ifname }) => ifname ?? []),
     addresses: links.flatMap(addressesByAge),
+    macs: links.flatMap(({ address }) => address ?? []),
+    configured: ["keepalived", "configured"].flatMap((kind) =>
+      valuesOf(kind).map((value) => {
+        const [word, ...path] = value.split(" ");
+        return { ip: word === "?" ? undefined : word, file: path.join(" "), isKeepalived: kind === "keepalived" };
+      }),
+    ),
     gateways: valuesOf("gateway").map((value) => {
       const [ip = "", nic] = value.split(" ");
       return { ip, nic };

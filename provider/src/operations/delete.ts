@@ -8,6 +8,7 @@ import { stagedMark } from "../model/markNames";
 import { assertNotInCloneOrBundle, assertNoSharedParts } from "../model/unsupported";
 import { removeFromTagsCommands, deletePrimitiveCommand, deletePrimitiveByXPathCommands } from "../model/removal";
 import { isTargetRoleStopped, releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../marks/staged";
+import { isLeftRunning } from "../marks/serving";
 import { findHotStandby } from "../model/hotStandby";
 import { asResourceDeletion } from "../pcs/commands";
 import { diagnoseNotStopped } from "../diagnosis/explain";
@@ -22,6 +23,7 @@ import {
 import { holdDependents } from "./marks/holdDependents";
 import { hasStopped, withStoppedResourcesInError, stopResources, stopTimeoutSeconds, waitUntilStopped } from "./stop";
 import { waitForDependentDeletes } from "./deleteOrder";
+import { forgetIfServing } from "./takeover";
 import { transact } from "../cluster/transaction/transact";
 import { markDependentsDirty, recordPosition } from "./marks/restore";
 import { snapshotHotStandby } from "../marks/groupPosition";
@@ -46,6 +48,7 @@ export async function removePrimitive(
 ): Promise<void> {
   const hadLaterMembers = await session.journal.removed.whileDeleting(id, async () => {
     await waitForDependentDeletes(session, id);
+    await forgetIfServing(session, id);
     return stopAndRemove(session, id, ownGroup, ownClone, isBeingReplaced);
   });
   if (ownGroup !== undefined && hadLaterMembers && !isBeingReplaced) await startLaterMembers(session, id, ownGroup);
@@ -135,7 +138,7 @@ async function removeStopped(
     assertRemovable(cib, id, ownGroup, ownClone);
     const primitive = cib.primitives.get(id);
     if (!primitive) return [];
-    if (!hasStopped(status, cib, id)) {
+    if (!hasStopped(status, cib, id) && !(session.isShadow && isLeftRunning(cib, id))) {
       mustRetry = mayRetry && isTargetRoleStopped(primitive);
       if (mustRetry) return [];
       throw new PacemakerError(

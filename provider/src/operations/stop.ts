@@ -9,6 +9,7 @@ import { findDisablingResource } from "../await/start";
 import { explainFreezingTickets } from "../diagnosis/causes/dependencies";
 import { findFailedUnitStops } from "../diagnosis/causes/failedStop";
 import { resourceAndAncestors, parsePlacement } from "../model/placement";
+import { isLeftRunning } from "../marks/serving";
 import { hasStagedMark, holdStoppedCommands, releaseHeldStoppedCommands } from "../marks/staged";
 import type { ClusterStatus } from "../model/status";
 import { observe, type ClusterReader } from "../cluster/cibReader";
@@ -19,7 +20,8 @@ import { waitFor } from "../await/wait";
 export const stopTimeoutSeconds = 180;
 
 /**
- * Holds resources stopped and waits until none of them runs. Pacemaker determines the order of the stops.
+ * Holds resources stopped and waits until none of them runs. Pacemaker determines the order of the stops. A resource
+ * that is unmanaged for its takeover gets the mark, and goes on running.
  *
  * @param subject names the operation in messages, usually by a resource id
  * @param selectResources returns the ids to stop for a given CIB. It throws if the CIB does not allow the stop.
@@ -32,12 +34,14 @@ export async function stopResources(
   selectResources: (cib: Cib) => readonly string[],
   starter?: string,
 ): Promise<void> {
+  const withoutServing = (cib: Cib, ids: readonly string[]): readonly string[] =>
+    ids.filter((id) => !isLeftRunning(cib, id));
   const { cib } = await transact(session, `stop ${subject}`, (observation) => {
     const stopping = selectResources(observation.cib);
-    assertStoppable(observation, subject, stopping);
+    assertStoppable(observation, subject, withoutServing(observation.cib, stopping));
     return stopping.flatMap((id) => holdStoppedCommands(observation.cib, id, starter));
   });
-  let stopping = selectResources(cib);
+  let stopping = withoutServing(cib, selectResources(cib));
   while (stopping.length > 0)
     try {
       return await waitUntilStopped(session, cib, stopping);

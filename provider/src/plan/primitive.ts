@@ -7,6 +7,8 @@ import { respelledOptions, sameOption } from "../model/options";
 import { sameText, sameValue, readDeclared, type ValueComparison } from "../model/values";
 import { setAttributes, setMarks } from "../model/cibEdits";
 import { clearMeta, createPrimitive, setUtilization, withSecrets, type PcsCommand } from "../pcs/commands";
+import { servingMeta } from "../marks/serving";
+import { isFalse } from "../model/placement";
 import { formatWaitingMark } from "../marks/waiting";
 import { children, type XmlElement } from "../model/xml";
 import { earlierAgentOperations } from "../model/agentOperations";
@@ -40,6 +42,8 @@ export interface DeclaredPrimitive {
   readonly awaits?: readonly string[];
   /** The id of the clone that the program declares for this primitive, if any. */
   readonly clone?: string;
+  /** The node on which a new primitive runs already. It is created unmanaged, so that it goes on running there. */
+  readonly servingNode?: string | undefined;
 }
 
 /** The previous declaration of a primitive. It determines which attributes an update may remove. */
@@ -132,8 +136,9 @@ export function planRecreateForDeletion(cib: Cib, declared: DeclaredPrimitive): 
  * created stopped, with a `pulumi-staged` mark that names what it waits for.
  */
 function planCreation(declared: DeclaredPrimitive): PcsCommand[] {
-  const { id, group, awaits = [], utilization = {} } = declared;
-  const stagedMarkValue = group ?? (awaits.length > 0 ? formatWaitingMark(awaits) : undefined);
+  const { id, group, awaits = [], utilization = {}, servingNode } = declared;
+  // What runs already cannot wait for its constraints.
+  const stagedMarkValue = group ?? (awaits.length > 0 && !servingNode ? formatWaitingMark(awaits) : undefined);
   return [
     withSecretOptions(
       createPrimitive({
@@ -141,7 +146,12 @@ function planCreation(declared: DeclaredPrimitive): PcsCommand[] {
         agent: declared.agents[0]!,
         options: declared.options,
         operations: operationsToCreate(declared.operations),
-        meta: { ...declared.meta, ...(stagedMarkValue ? heldStoppedMeta(stagedMarkValue) : {}) },
+        meta: {
+          ...declared.meta,
+          ...(stagedMarkValue ? heldStoppedMeta(stagedMarkValue) : {}),
+          // Pacemaker never stops a resource that the program declares as unmanaged, and the takeover must not end that.
+          ...(servingNode && !isFalse(declared.meta["is-managed"]) ? servingMeta(servingNode) : {}),
+        },
       }),
       declared,
     ),

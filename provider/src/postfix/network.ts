@@ -29,12 +29,18 @@ export interface SurveyRequest {
   };
   /** The reports of the other nodes. Without them, the node only describes itself, and sends no frames. */
   readonly peers?: readonly NetworkReport[];
+  /** The Ethernet addresses of the nodes. */
+  readonly macs?: readonly string[];
 }
 
 export interface Survey {
   readonly report: NetworkReport;
   /** The floating addresses that the node has. */
   readonly held: readonly string[];
+  /** The node's Ethernet addresses. */
+  readonly macs?: readonly string[];
+  /** By address that the node has: the Ethernet addresses of the machines outside the cluster that answer for it too. */
+  readonly claimants?: Readonly<Record<string, readonly string[]>>;
 }
 
 /** Returns the Python program that prints a `Survey` as JSON. */

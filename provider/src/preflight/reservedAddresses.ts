@@ -42,6 +42,7 @@ export async function surveyAddresses(session: NodeClient, observation: Observat
   const named = await resolveAll(session, nodes, [...(corosync ?? []), ...connectionAddresses(session.connection)]);
   const networks = new Map(nodes.map(({ node, network }) => [node, network]));
   return {
+    networks,
     reserved: [...named.reserved, ...reservedByNodes(networks, floatingAddressesOf(observation.cib))],
     unknown: [
       ...online
@@ -138,7 +139,7 @@ async function resolveAll(
   session: NodeClient,
   nodes: readonly SurveyedNode[],
   entries: readonly ReservedAddress[],
-): Promise<AddressSurvey> {
+): Promise<Omit<AddressSurvey, "networks">> {
   const names = [...new Set(entries.map(({ address }) => address))].filter((address) => isIP(address) === 0);
   const resolve = async (name: string): Promise<string[]> => {
     const answers = await Promise.all([

@@ -11,6 +11,7 @@ import { createShadowCluster, type ShadowCluster } from "./shadow/cluster";
 import { withPlacementAlternatives } from "./alternatives";
 import type { ShadowState } from "./shadow/state";
 import { stoppedUnitEffects } from "./shadow/systemd";
+import { simulateTakeover } from "./shadow/takeover";
 import { unmanagedAddressEffects } from "./unmanaged";
 import { parseCib, type Cib } from "../model/cib";
 import { child, parseXml, renderXml, type XmlElement } from "../model/xml";
@@ -120,12 +121,12 @@ export async function dryRun(
 
 /** Returns the net effect on each resource of all transitions that the shadow cluster has run. */
 export function shadowEffects(shadow: ShadowCluster): Effect[] {
-  const { initial, now, pending, transitions } = shadow;
+  const { initial, now, pending, transitions, foundRunning } = shadow;
   // Actions that were blocked before the dry run are not caused by the program, so they are left out.
   const alreadyBlocked = new Set(pending.flatMap(({ resource, blocked }) => (blocked ? [resource] : [])));
   return [
     ...computeEffects(
-      initial.status.resources,
+      new Map([...initial.status.resources, ...foundRunning]),
       now().status.resources,
       transitions.flat().filter(({ resource, blocked }) => !blocked || !alreadyBlocked.has(resource)),
       parseRestartDurations(initial.text),
@@ -240,10 +241,11 @@ export function hasWork({
  * outcome.
  */
 async function simulateOperation(
-  { now, session, installAgents }: ShadowCluster,
+  shadow: ShadowCluster,
   firstCib: Cib,
   { operation, inputs, previous, isUnchanged }: PreparedOperation,
 ): Promise<Prediction> {
+  const { now, session, installAgents } = shadow;
   const { type, verb, urn, inputs: given, cluster = "same" } = operation;
   if (cluster !== "same")
     return {
@@ -305,6 +307,7 @@ async function simulateOperation(
     isSpread ? renderConfigurationXml(now(), firstCib) : renderObjectXml(now(), firstCib, type, inputs.resourceId);
   const before = renderCurrentXml();
   await applyAsOwner(type, { session, inputs, previous: verb === "same" ? (previous ?? inputs) : previous });
+  await simulateTakeover(shadow, [inputs.resourceId, ...describeResource(type, inputs).contents]);
   session.journal.updates.markClean(names);
   const isNew = before === undefined || session.journal.startBlockers.wasWrittenByDelete(inputs.resourceId);
   if (isNew && verb === "create") return { outcome: "created" };

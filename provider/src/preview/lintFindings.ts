@@ -4,7 +4,7 @@ import { findAddressesInUse } from "../preflight/addresses";
 import { observeShared } from "../cluster/cibReader";
 import { withTimeoutFallback } from "../common/deferred";
 import { scaleLimit } from "../common/timeoutFactor";
-import { createLintEvidence, parsePromisedOutage } from "../lint/evidence";
+import { addressInUseRule, createLintEvidence, parsePromisedOutage } from "../lint/evidence";
 import { addressInUseProblem } from "../lint/rules/nodes";
 import { runLintRules, lintRules, type Finding } from "../lint";
 import type { ClusterSession } from "../session/clusterSession";
@@ -43,8 +43,6 @@ export async function reportLintFindings(session: ClusterSession, resourceId: st
     if (finding.object === resourceId && session.reporter.isFirst("finding", String(index)))
       session.reporter.finding(finding);
 }
-
-const addressInUseRule = "address-elsewhere";
 
 /**
  * Reports each new address that another machine already uses. Never throws.

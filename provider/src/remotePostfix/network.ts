@@ -67,6 +67,7 @@ export async function surveyNetwork(
   const surveys = await survey([...described.keys()], (node) => ({
     scope,
     peers: [...described].flatMap(([other, one]) => (other !== node && "report" in one ? [one.report] : [])),
+    macs: [...described.values()].flatMap((one) => ("report" in one ? (one.macs ?? []) : [])),
   }));
   return { addresses, surveys, splitOff };
 }

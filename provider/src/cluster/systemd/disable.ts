@@ -1,6 +1,7 @@
 /** Stops and disables a service's systemd units on the nodes, so that only Pacemaker starts the service. */
 import { posix } from "node:path";
 import { PacemakerError } from "../../common/errors";
+import { fullUnitName } from "../../model/unit";
 import type { ClusterNode } from "../nodes/clusterNode";
 import { inspectUnit, systemctl } from "./inspect";
 import type { StarterUnit } from "./bootLinks";
@@ -143,4 +144,18 @@ export async function disableUnit(
     }),
   );
   for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
+}
+
+/**
+ * Stops the wrappers on the nodes where Pacemaker runs the unit, and leaves the unit running. An upgrade of the package
+ * restarts an active wrapper, which would start the unit there even after the service has moved away.
+ */
+export async function stopWrappersAlone({ unit, starters }: UnitOnNodes, runsOn: ReadonlySet<string>): Promise<void> {
+  for (const [{ node, host }, units] of starters) {
+    const instance = units.find(({ name }) => name === unit);
+    for (const { name, isWrapper, isActive } of units)
+      // With another dependency than PartOf, systemd would stop the unit as soon as the wrapper has stopped.
+      if (runsOn.has(node) && isWrapper && isActive && instance?.partOf.includes(fullUnitName(name)))
+        await host.exec([systemctl, "stop", "--job-mode=ignore-dependencies", fullUnitName(name)], { rights: "root" });
+  }
 }

@@ -96,7 +96,7 @@ export function buildPreviewReport(
   clusterEffects: readonly Effect[],
   survival?: readonly SurvivalResult[],
 ): DryRunReport {
-  const { initial: initialState, pending, transitions, skippedCommands } = shadow;
+  const { initial: initialState, pending, transitions, skippedCommands, foundRunning } = shadow;
   const finalState = shadow.now();
   const declaredIds = new Set(
     results
@@ -109,17 +109,24 @@ export function buildPreviewReport(
     words: formatEffect(effect),
     declared: declaredIds.has(effect.resource),
   }));
+  const takeoverOf = ({ operation: { type, inputs } }: OperationResult): string | undefined => {
+    const found = type.hasCibId === false ? undefined : foundRunning.get(String(inputs.resourceId));
+    return found && `it runs on ${found.nodes.join(", ")} already, and is taken over there`;
+  };
   const pendingText = describeTransitionDiff({ before: [], after: pending });
   const after = nodesByResource(finalState);
   return {
     hosts,
     nodes: finalState.status.nodes.map(({ name }) => name),
-    results: results.map(toResourceResult),
+    results: results.map((result) => toResourceResult({ why: takeoverOf(result), ...result })),
     effects,
     ...(pendingText === undefined ? {} : { pending: pendingText }),
     units: formatSkippedCommands(skippedCommands),
     transitions: transitions.filter((turn) => turn.length > 0).length,
-    before: nodesByResource(initialState),
+    before: {
+      ...nodesByResource(initialState),
+      ...Object.fromEntries([...foundRunning].map(([id, { nodes }]) => [id, nodes])),
+    },
     after,
     stopped: Object.fromEntries(stopped),
     ...(survival ? { losses: survival.map((loss) => ({ ...loss, stopped: Object.fromEntries(loss.stopped) })) } : {}),

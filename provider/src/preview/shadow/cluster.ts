@@ -10,7 +10,7 @@ import { nodesWithoutAgent, parseOperationHistory } from "../../model/history";
 import { createMemo } from "../../model/lookup";
 import { splitStatusSection, dropOrphanHistory } from "../../model/resourceHistory";
 import { parseSimulatedActions, type SimulatedAction } from "../../model/simulatedActions";
-import { parseStatus } from "../../model/status";
+import { parseStatus, type ResourceStatus } from "../../model/status";
 import type { ExecOptions, ExecResult, Host } from "../../ssh/exec";
 import { parseToolOutput, type OpenHost } from "../../cluster/nodes/nodeSet";
 import { onEachNode } from "../../cluster/nodes/onEach";
@@ -25,6 +25,7 @@ import {
   withoutFailures,
   withoutFailuresOn,
 } from "./scheduler";
+import { withActiveProbe } from "./activeProbe";
 import { withAssumedScores } from "./promotion";
 import type { ShadowState, SchedulerResult } from "./state";
 import { stopCommandsForEndedUnits, rewriteSystemctlShow, type SkippedCommand } from "./systemd";
@@ -47,6 +48,10 @@ export interface ShadowCluster {
   readonly skippedCommands: readonly SkippedCommand[];
   /** Simulates that the agents of these resources are installed on each node of the connection that lacks them. */
   readonly installAgents: (ids: readonly string[]) => Promise<void>;
+  /** Simulates that a probe finds a new resource running on the node. */
+  readonly assumeRunning: (id: string, node: string) => Promise<void>;
+  /** The status of those resources, as it was before the dry run. */
+  readonly foundRunning: ReadonlyMap<string, ResourceStatus>;
   /** Returns a new shadow cluster in which these nodes are lost. This one is unchanged. */
   readonly withLostNodes: (nodes: readonly string[], isQuorate: boolean) => Promise<ShadowCluster>;
 }
@@ -92,8 +97,16 @@ function shadowClusterFrom(
     };
   };
   const session = real.fork(open, { isMuted });
+  const foundRunning = new Map<string, ResourceStatus>();
   return {
     session,
+    foundRunning,
+    assumeRunning: async (id, node) => {
+      if (foundRunning.has(id)) return;
+      await copy.enqueueChange((text) => withActiveProbe(text, id, node));
+      const found = copy.now.status.resources.get(id);
+      if (found) foundRunning.set(id, found);
+    },
     pending: baseline.actions,
     initial: baseline.state,
     now: () => copy.now,

@@ -55,6 +55,8 @@ export function stoppedUnitEffects(skippedCommands: readonly SkippedCommand[]): 
     const key = `${skipped.node} ${words.at(-1)}`;
     // If the change is refused later, its rollback starts the unit again.
     if (verb === "start" || verb === "enable") stopped.delete(key);
+    // A wrapper that is stopped alone has no process.
+    else if (words.includes("--job-mode=ignore-dependencies")) continue;
     else if (verb === "stop" || words.includes("--now")) stopped.set(key, skipped);
   }
   const units = groupNodesBy([...stopped.values()], ({ argv }) => argv.at(-1)!);

@@ -49,6 +49,7 @@ import { filesLifecycle, limitRolloutDisruption, type DeclaredFiles, isServiceSt
 import { connection, flag, id, ip, unit, unknownValue } from "../../lifecycle/schema";
 import { postfixSchema, checkDuplicateFiles } from "./postfixSchema";
 import { findServerProviders } from "./postfixServers";
+import { isServingRelay, lookForServingRelay } from "./servingRelay";
 import { declaredFor } from "../../manifest/queries";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { ClusterStatus } from "../../model/status";
@@ -101,7 +102,12 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
     const { session, inputs } = request;
     const expiry = inputs.tls && describeExpiry(normalizePem(inputs.tls.cert), Date.now());
     if (expiry) session.reporter.warnOnce(inputs.resourceId, `the certificate in tls.cert ${expiry}.`);
+    await lookForServingRelay(session, inputs);
     await lifecycle.preflight(request);
+  },
+  async apply(request) {
+    await lookForServingRelay(request.session, request.inputs);
+    return lifecycle.apply(request);
   },
   // The trial run of Postfix waits up to 20 s for the SMTP greeting, and ends after at most 50 s.
   preflightSeconds: 120,
@@ -216,7 +222,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
       ...planActivation(session, inputs, node, reports),
       // Without a service that it requires, a session can end an smtpd, and the master then throttles the port.
       isServing:
-        isServing(service, node.at) &&
+        isServing(session, inputs, node.at) &&
         requires.every((required) => node.at.nodesRunning(required).includes(node.at.node)),
     }),
     permit: limitRolloutDisruption(resourceId, inputs.maxDisruption, service),
@@ -225,14 +231,15 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
 
 function serverExpectation(
   session: ClusterSession,
-  { service, unit, requires = [] }: Inputs,
+  inputs: Inputs,
   target: FilesNode,
   isPreflight: boolean,
 ): ServerExpectation {
+  const { service, unit, requires = [] } = inputs;
   const isClustered = service !== undefined || isManagedByPacemaker(instanceOfUnit(unit), target);
   return expectServers({
     phase: !isPreflight ? "rollout" : session.pulumi.engine?.isUpdating() ? "check" : "preview",
-    postfix: !isServing(service, target) ? "idle" : isClustered ? "clustered" : "standalone",
+    postfix: !isServing(session, inputs, target) ? "idle" : isClustered ? "clustered" : "standalone",
     node: target.node,
     nodesRunning: target.nodesRunning,
     requires,
@@ -300,11 +307,14 @@ const isManagedByPacemaker = (instance: string, { resources }: FilesNode): boole
 
 /**
  * Whether Postfix serves clients on the node. A Postfix that runs outside of the cluster's service does not count,
- * because it is stopped before that service starts.
+ * because it is stopped before that service starts, unless it has the address and is taken over.
  */
-function isServing(service: string | undefined, target: FilesNode): boolean {
-  const [, , , , status] = target.inspection.reports;
-  return status?.code === 0 && (service === undefined || target.nodesRunning(service).includes(target.node));
+function isServing(session: ClusterSession, inputs: Inputs, { node, inspection, nodesRunning }: FilesNode): boolean {
+  const [, , , , status] = inspection.reports;
+  const { service } = inputs;
+  const isInUse =
+    service === undefined || nodesRunning(service).includes(node) || isServingRelay(session, inputs, node);
+  return status?.code === 0 && isInUse;
 }
 
 /**
@@ -314,10 +324,14 @@ function isServing(service: string | undefined, target: FilesNode): boolean {
  */
 function planActivation(
   session: ClusterSession,
-  { resourceId, address, service, unit }: Inputs,
+  inputs: Inputs,
   { at: target }: NodeRollout,
   [newParameters, addresses]: readonly CommandReport[],
 ) {
+  const { resourceId, address, unit } = inputs;
+  // Until Pacemaker manages a Postfix that is being taken over, only systemd can restart it.
+  const isBeingTakenOver = isServingRelay(session, inputs, target.node);
+  const service = isBeingTakenOver ? undefined : inputs.service;
   const [, , , oldParameters, status, unitReport] = target.inspection.reports;
   const instance = instanceOfUnit(unit);
   const { main } = postfixFilePaths(postfixConfigFolder(instance));
@@ -337,7 +351,7 @@ function planActivation(
     (wasInterrupted || outputWithoutWarnings(oldParameters) !== outputWithoutWarnings(newParameters));
   const serviceRunsHere = serviceNodes.includes(target.node);
   const runningUnit = unitReport?.words.trim() ?? "";
-  const isOutsideCluster = service === undefined && !isManagedByPacemaker(instance, target);
+  const isOutsideCluster = isBeingTakenOver || (service === undefined && !isManagedByPacemaker(instance, target));
   const needsUnitRestart =
     newParameters !== undefined &&
     (isUnfinished || outputWithoutWarnings(oldParameters) !== outputWithoutWarnings(newParameters));

@@ -10,11 +10,12 @@ import { leaveGroup } from "../../operations/leaveGroup";
 import { assertStoppable, stopResources } from "../../operations/stop";
 import { assertNotUsedByPostfix } from "../../operations/usedByPostfix";
 import { withSurplusInstancesStopped } from "../../operations/surplusInstances";
+import { confineNewMembers, takeoverNodeOf } from "../../operations/takeover";
 import { findActiveNode } from "../../await/activeNode";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError, refusedChange } from "../../common/errors";
 import type { Cib } from "../../model/cib";
-import { groupedMembers } from "../../model/hotStandby";
+import { groupedMembers, hotStandbyAddresses } from "../../model/hotStandby";
 import { holdsWaitingForGroup, removeHolds } from "../../marks/holds";
 import { isDisabled, hasStagedMark } from "../../marks/staged";
 import { groupPreviewCommands } from "../../preview/resourcePreview";
@@ -72,6 +73,7 @@ export async function applyGroup({
   const spools = await checkDepartingSpools(session, cib, inputs, baseline?.members);
   const noLongerRequired = (previous?.requires ?? []).filter((id) => !members.includes(id));
   await assertNotUsedByPostfix(session, observation, noLongerRequired, members);
+  await confineNewMembers(session, resourceId, members, singletonsOf(wanted));
   if (inputs.standby === "hot" || previous?.standby === "hot") {
     const result = await applyHotStandby(
       session,
@@ -150,6 +152,13 @@ export async function applyGroup({
   };
 }
 
+/** Returns the members that run on one node, and not in a clone. */
+function singletonsOf(group: DeclaredGroup): readonly string[] {
+  return group.standby === "hot"
+    ? [...hotStandbyAddresses(group), ...(group.networkMembers ?? [])]
+    : groupedMembers(group);
+}
+
 /** Plans the transaction that gives a group in cold standby its declared members, and starts them. */
 function planColdGroup(
   session: ClusterSession,
@@ -160,7 +169,9 @@ function planColdGroup(
   const { resourceId: id, members } = inputs;
   const ownConstraints = [wanted, baseline].flatMap((group) => everyNodeBindings({ id, everyNode: group?.everyNode }));
   return ({ cib }, createdInBatch) => {
-    const awaits = recordStartBlockers(session, cib, [id, ...members], createdInBatch);
+    const blockers = recordStartBlockers(session, cib, [id, ...members], createdInBatch);
+    // Members that run already cannot wait for the group's constraints.
+    const awaits = takeoverNodeOf(cib, members) === undefined ? blockers : [];
     // The plan writes these constraints itself, also if they were lost with the group's last member.
     session.journal.removed.forgetConstraints(ownConstraints.map((constraint) => constraint.id));
     return [

@@ -2,7 +2,8 @@
 import { observeRecent } from "../../cluster/cibReader";
 import { checkAddresses, checkPorts } from "../../await/serviceCheck";
 import { waitForClone } from "../../await/clone";
-import { waitForStart } from "../../await/start";
+import { waitForStart, type StartedResources } from "../../await/start";
+import { completeTakeover } from "../../operations/takeover";
 import { finishHotToCold, awaitGroupInHotStandby } from "./hotStandby";
 import { verifyStarted } from "../primitives/verify";
 import type { Request } from "../../lifecycle/resourceType";
@@ -13,7 +14,14 @@ import { toDeclaredGroup } from "./declaration";
 import { awaitEveryNode } from "./everyNode";
 import type { GroupState, Inputs } from "./schema";
 
-export async function awaitGroupReady({ session, inputs }: Request<Inputs>): Promise<Partial<GroupState>> {
+export function awaitGroupReady(request: Request<Inputs>): Promise<Partial<GroupState>> {
+  return completeTakeover(request.session, request.inputs.resourceId, request.inputs.members, {
+    check: (started) => checkMembers(request, started),
+    awaitReady: () => awaitMembers(request),
+  });
+}
+
+async function awaitMembers({ session, inputs }: Request<Inputs>): Promise<Partial<GroupState>> {
   const { resourceId, members, standby } = inputs;
   const { cib: initialCib } = await observeRecent(session);
   const clone = ownClone(session.program, initialCib.groups.get(resourceId));
@@ -30,8 +38,13 @@ export async function awaitGroupReady({ session, inputs }: Request<Inputs>): Pro
           ownClone(session.program, currentCib.groups.get(resourceId)) === undefined ? groupedMembers(inputs) : [],
         );
   if (!started) return {};
+  await finishHotToCold(session, started.cib, members);
+  await checkMembers({ session, inputs }, started);
+  return { activeNode: started.node };
+}
+
+async function checkMembers({ session, inputs }: Request<Inputs>, started: StartedResources): Promise<void> {
   const { node: activeNode, cib, status } = started;
-  await finishHotToCold(session, cib, members);
   const running = inputs.members.filter((member) => status.resources.get(member)?.role === "Started");
   const addresses = running.flatMap((member) => addressOf(cib, member));
   await checkAddresses(session, activeNode, addresses);
@@ -45,5 +58,4 @@ export async function awaitGroupReady({ session, inputs }: Request<Inputs>): Pro
       addresses.map((address) => address.ip),
     );
   if (running.length === inputs.members.length) await verifyStarted(session, inputs, started);
-  return { activeNode };
 }

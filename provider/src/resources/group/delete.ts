@@ -14,6 +14,7 @@ import { holdDependents } from "../../operations/marks/holdDependents";
 import { expectedRemovalPredicate, warnAboutLostReferences } from "../../operations/references";
 import { withStoppedResourcesInError, stopResources } from "../../operations/stop";
 import { waitForDependentDeletes } from "../../operations/deleteOrder";
+import { abandonTakeover, returnToServingNode } from "../../operations/takeover";
 import { transact } from "../../cluster/transaction/transact";
 import type { Cib, Group } from "../../model/cib";
 import { ungroupCommands, removeFromTagsCommands, removeMembersCommands } from "../../model/removal";
@@ -34,6 +35,8 @@ import type { State } from "./schema";
 
 export async function deleteGroup({ session, state, isRollback }: DeleteRequest<State>): Promise<void> {
   await waitForDependentDeletes(session, state.resourceId);
+  if (isRollback) await returnToServingNode(session, state.resourceId, state.members);
+  const keepsRunning = await abandonTakeover(session, state.resourceId, state.members);
   const { cib } = await observeRecent(session);
   const configuredGroup = cib.groups.get(state.resourceId);
   // An interrupted run may have deleted the group without starting its former members.
@@ -56,7 +59,7 @@ export async function deleteGroup({ session, state, isRollback }: DeleteRequest<
   const survivors = findSurvivors(session, state, heldMembers);
   // If all members are known to stay, nothing stops and no mail is stranded.
   const allStay = state.members.every((member) => survivors.staying.includes(member));
-  if (isPermanent && !allStay) {
+  if (isPermanent && !allStay && !keepsRunning) {
     await assertGroupStopStrandsNoMail(session, cib, state);
     session.journal.checks.recordMailQueuesChecked(state.members);
   }

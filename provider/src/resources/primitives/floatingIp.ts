@@ -21,6 +21,7 @@ import { maxDisruptionSchema, memberSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { asStrings, attributes, checkOwnId, checkPrefix, ip, networkInterface, prefix } from "../../lifecycle/schema";
 import { declaredAddress } from "./declaredAddress";
+import { checkAddressTakeover, previewAddressTakeover } from "./takeover";
 import { importedMemberInputs, importedValues } from "./importedInputs";
 import { readOptions } from "./optionSpellings";
 import { primitiveLifecycle } from "./lifecycle";
@@ -57,8 +58,11 @@ export const floatingIp = define<FloatingIpOutputs>()({
     toDeclaredPrimitive,
     assertNoConflict: assertNewAddressIsFree,
 
+    findServingNode: checkAddressTakeover,
+
     async checkOnNodes(session, observation, inputs: Inputs) {
       const { resourceId, group } = inputs;
+      await previewAddressTakeover(session, observation.cib, inputs);
       const configuredIp = observation.cib.primitives.get(resourceId)?.options.ip;
       if (configuredIp !== undefined && !sameAddress(configuredIp, inputs.ip))
         await assertPostfixNotBoundTo(session, observation, resourceId, configuredIp);

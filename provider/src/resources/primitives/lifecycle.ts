@@ -10,6 +10,7 @@ import { cleanUpBlocked, recordAppliedMember, prepareMember, cleanUpAfterChange 
 import { awaitHandover, withoutReleasingResources, type HandoverRequest } from "../../operations/handover";
 import { assertAddressChangeable } from "../../operations/heldAddress";
 import { withProbedAddressStopped } from "../../operations/probedAddress";
+import { completeTakeover } from "../../operations/takeover";
 import { restoreOrphan } from "../../operations/orphans";
 import { removeMember } from "../../operations/marks/abandonedGroup";
 import { restorePrimitiveCommands } from "../../operations/marks/restore";
@@ -61,6 +62,8 @@ interface PrimitiveHooks<Inputs> {
   readonly assertNoConflict?: (cib: Cib, inputs: Inputs, previous: Inputs | undefined) => void;
   /** The part of the preflight check that queries the nodes. */
   readonly checkOnNodes?: (session: ClusterSession, observation: Observation, inputs: Inputs) => Promise<void>;
+  /** Returns the node on which a new resource runs already, and is taken over without a stop. */
+  readonly findServingNode?: (session: ClusterSession, cib: Cib, inputs: Inputs) => Promise<string | undefined>;
   /** Checks that the resource works after it has started. */
   readonly checkHealth?: (
     session: ClusterSession,
@@ -83,7 +86,14 @@ export function primitiveLifecycle<Inputs extends PrimitiveInputs>(
     preflight: (request) => preflightPrimitive(hooks, request),
     apply: (request) => applyPrimitive(hooks, request),
     previewChange: (request) => previewPrimitive(hooks, request),
-    awaitReady: (request) => awaitPrimitiveReady(hooks, request),
+    awaitReady: (request) => {
+      const { session, inputs } = request;
+      // A group completes the takeover of its members.
+      return completeTakeover(session, inputs.resourceId, inputs.group === undefined ? [inputs.resourceId] : [], {
+        check: async (started) => hooks.checkHealth?.(session, inputs, started),
+        awaitReady: () => awaitPrimitiveReady(hooks, request),
+      });
+    },
     // Only the group reports the node of its members. Otherwise every failover would change each member's state.
     placedResources: ({ resourceId, group }) => (group === undefined ? [resourceId] : []),
     delete: ({ session, state, isRollback }) =>
@@ -132,15 +142,19 @@ function withStandInAgent(cib: Cib, wanted: DeclaredPrimitive): DeclaredPrimitiv
 }
 
 async function applyPrimitive<Inputs extends PrimitiveInputs>(
-  { toDeclaredPrimitive, assertNoConflict = () => undefined }: PrimitiveHooks<Inputs>,
+  { toDeclaredPrimitive, assertNoConflict = () => undefined, findServingNode }: PrimitiveHooks<Inputs>,
   { session, inputs, previous, planMarks }: ChangeRequest<Inputs, (Inputs & SharedOutputs) | undefined>,
 ): Promise<Applied<SharedOutputs>> {
   const observation = await awaitHandover(session, inputs);
   const { status } = observation;
+  const declared = {
+    ...toDeclaredPrimitive(inputs),
+    servingNode: await findServingNode?.(session, observation.cib, inputs),
+  };
   const plan: Plan = (current, createdInBatch) => {
     const { cib } = current;
     assertNoConflict(cib, inputs, previous);
-    const wanted = withStartBlockers(session, cib, inputs, toDeclaredPrimitive(inputs), createdInBatch);
+    const wanted = withStartBlockers(session, cib, inputs, declared, createdInBatch);
     const commands = planPrimitive(
       cib,
       session.isShadow ? withStandInAgent(cib, wanted) : wanted,

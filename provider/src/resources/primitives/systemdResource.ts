@@ -90,6 +90,8 @@ import { withStartBlockers } from "../../operations/marks/startBlockers";
 import { systemdUnitTraits } from "../../manifest/traits";
 import { unitPaths } from "./agentPaths";
 import { warnIfNodesDiffer, warnOfPostfixSetup } from "./postfixWarnings";
+import { checkServiceTakeover, findServiceNode, withoutNode } from "./takeover";
+import { servingNodeOf } from "../../marks/serving";
 import { readUnitDrift } from "./unitDrift";
 
 const schema = inputsOf<SystemdResourceArgs>()({
@@ -160,6 +162,7 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
     );
     if (isCreatedNext) session.journal.checks.recordUnit(resourceId, cib, units);
     await checkPostfix(session, status, inputs, units.unit);
+    await checkServiceTakeover(session, cib, inputs, units);
     // Otherwise `previewWarnings` looks at the nodes, with the inputs in the state.
     if (!previous || postfixInstanceOfResource(previous) !== postfixInstanceOfResource(inputs))
       await warnOfPostfixSetup(session, inputs);
@@ -269,8 +272,10 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
     const { cib } = await observeRecent(session);
     const primitive = cib.primitives.get(resourceId);
     const unit = findSystemdUnitName(cib, resourceId) ?? "";
+    const keepsRunning = servingNodeOf(cib, resourceId) !== undefined;
     const skipsMailCheck =
       isRollback ||
+      keepsRunning ||
       isBeingReplaced(session, state) ||
       !primitive ||
       session.journal.checks.wasMailQueueChecked(resourceId);
@@ -283,7 +288,7 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
     // A rollback restores the unit as systemd ran it before the cluster took it over.
     const undoWarning = isRollback && (await session.journal.created.restoreUnit(resourceId));
     if (undoWarning) session.reporter.warn(resourceId, undoWarning);
-    if (primitive && !isRollback && !isBeingReplaced(session, state))
+    if (primitive && !isRollback && !keepsRunning && !isBeingReplaced(session, state))
       await warnOfMailLeftBehind(session, resourceId, unit);
   },
 });
@@ -399,7 +404,8 @@ async function registerUnit(
       session.reporter.warnOnce,
     ));
   await checkPostfix(session, before.status, inputs, units.unit);
-  const wanted = desiredPrimitive(inputs, previous, units);
+  const servingNode = await findServiceNode(session, before.cib, inputs, units);
+  const wanted = { ...desiredPrimitive(inputs, previous, units), servingNode };
   const baseline = previous
     ? previousPrimitive(previous, previous.registeredUnit ?? previous.unit)
     : inputs.adopt === "update"
@@ -427,10 +433,11 @@ async function registerUnit(
       `runs ${agent}, which is an empty wrapper: it is reported as running regardless of the state of ${units.unit}. It is left unchanged. ` +
         `Set unit to "${units.unit}" to run that unit instead.`,
     );
-  const registration = registrationOf(agent, wanted, units.unit);
+  // A unit that goes on running needs the same reload as one that Pacemaker runs already.
+  const registration = { ...registrationOf(agent, wanted, units.unit), ...(servingNode && { isRegistered: true }) };
   const crashReport = await checkCrashReport(session, inputs, previous, registration, session.reporter.warnOnce);
   const queues = readQueuesOutput(session, [...units.starters.keys()], units.unit);
-  const disableUnitHook = stopAndDisableUnitHook(session, inputs, units);
+  const disableUnitHook = stopAndDisableUnitHook(session, inputs, withoutNode(units, servingNode));
   session.journal.created.recordDisabledUnit(resourceId, disableUnitHook);
   const change = async () => {
     await prepareMember(session, inputs, previous);

@@ -4,9 +4,10 @@ import json
 import os
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from pulumi_pacemaker.base.limits import scaled
-from pulumi_pacemaker.network import kernel
+from pulumi_pacemaker.network import claims, kernel
 from pulumi_pacemaker.network.attachment import NO_LINK, Scope, fields_of, holder_of, report_from
 from pulumi_pacemaker.network.sensor import MOST_WITNESSES, Sensor
 
@@ -28,13 +29,18 @@ def main() -> None:
     scope, sensor = Scope(**request["scope"]), Sensor(len(ROUND_SECONDS), len(ROUND_SECONDS))
     sensor.update(scope, [report_from(one) for one in request.get("peers", [])])
     report = sensor.attachments
+    held = [ip for ip in report if holder_of(sensor.tables, ip)]
+    claimants = {}
     if "peers" in request and os.geteuid() == 0:
-        listen(sensor)
-        report = sensor.report()
+        nics = {ip: holder_of(sensor.tables, ip) for ip in held}
+        with ThreadPoolExecutor(1) as pool:
+            search = pool.submit(claims.find_claims, sensor.tables, nics, scope.floating, request.get("macs", []))
+            listen(sensor)
+        report, claimants = sensor.report(), search.result()
     interfaces = set() if "peers" in request else {one.interface for one in report.values()}
     hosts = {name: [one for one in kernel.neighbours(name) if one not in scope.floating] for name in interfaces}
     report = {
         ip: one._replace(witnesses=hosts.get(one.interface, [])[: 2 * MOST_WITNESSES]) for ip, one in report.items()
     }
-    held = [ip for ip in report if holder_of(sensor.tables, ip)]
-    print(json.dumps({"report": fields_of(report), "held": held}))
+    macs = claims.macs_of(sensor.tables)
+    print(json.dumps({"report": fields_of(report), "held": held, "macs": macs, "claimants": claimants}))
