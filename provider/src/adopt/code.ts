@@ -17,6 +17,16 @@ export function stringLiteral(text: string): string {
   return count('"') > count("'") ? `'${json.slice(1, -1).replace(/\\"/g, '"').replace(/'/g, "\\'")}'` : json;
 }
 
+/** Returns a template literal that has the lines of the text as they are, and exactly its value. */
+export function templateLiteral(text: string): string {
+  const escaped = text
+    .replace(/[\\`]|\$(?=\{)/g, "\\$&")
+    .replace(/[^\P{Cc}\n\t]|[\u2028\u2029\uFEFF]/gu, (character) => {
+      return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+    });
+  return `\`${escaped}\``;
+}
+
 /** Turns the text into `//` comments. Splits at every JavaScript line terminator, so no text can escape the comment. */
 export function lineComment(text: string): string {
   return text
@@ -42,9 +52,17 @@ export function printNewStatement(variable: string | undefined, className: strin
     : `${start}\n${args.map((arg) => `  ${printExpression(arg, 2, 2)},`).join("\n")}\n);`;
 }
 
-/** Prints the expression on one line. Returns undefined if it contains an array that Prettier always breaks. */
+/** Prints `export const VARIABLE: TYPE = { ... };` with one property per line. */
+export function printExport(variable: string, type: string, value: Exclude<Code, string>): string {
+  return `export const ${variable}: ${type} = ${printMultiline(value, 0)};`;
+}
+
+/**
+ * Prints the expression on one line. Returns undefined if it contains a line break, or an array that Prettier always
+ * breaks.
+ */
 function printOneLine(code: Code): string | undefined {
-  if (typeof code === "string") return code;
+  if (typeof code === "string") return code.includes("\n") ? undefined : code;
   const parts = isList(code)
     ? code.map(printOneLine)
     : definedEntries(code).map(([name, value]) => {
@@ -62,10 +80,9 @@ function printOneLine(code: Code): string | undefined {
  * @param column The column at which the expression starts. One more column is reserved for a trailing comma.
  */
 function printExpression(code: Code, indent: number, column: number): string {
+  if (typeof code === "string") return code;
   const line = printOneLine(code);
-  return typeof code === "string" || (line !== undefined && column + line.length < printWidth)
-    ? line!
-    : printMultiline(code, indent);
+  return line !== undefined && column + line.length < printWidth ? line : printMultiline(code, indent);
 }
 
 /** Prints an array or object with one element per line. */

@@ -26,6 +26,7 @@ import { shortAgentName } from "../model/unit";
 import { dryRun } from "../preview/dryRun";
 import { trustedHostKeys } from "../ssh/knownKeys";
 import { quoteArgv } from "../common/quote";
+import { adoptPostfixServer } from "./adoptPostfix";
 import { defineCommand, type Output, type Cli } from "./command";
 import { connectionOptions, findConnectionWithOrigin } from "./connection";
 import { checkOutFile, writeOutFile } from "./outFile";
@@ -35,7 +36,7 @@ import { resourceTypes } from "../resources/registry";
 import { Deployment } from "../lifecycle/deployment";
 
 export const adoptCommand = defineCommand({
-  usage: "[--cluster] [--out FILE [--force]] [CONNECTION] [ID...]",
+  usage: "[--cluster | --postfix HOST] [--out FILE [--force]] [CONNECTION] [ID...]",
   help: `adopt reads a cluster and writes a program that declares its current configuration, or
 only the objects that you name: "npx pulumi-pacemaker adopt --out index.ts". The program
 reads secrets from Pulumi config, and lists the commands that set them. Before writing,
@@ -48,17 +49,38 @@ output is redirected, it prints a program that throws.
                        to the selected resources
   --cluster            also declare the cluster itself: its nodes and corosync's
                        options. It needs root, or sudo, on every node
+  --postfix HOST       read the Postfix of one server instead, which needs no Pacemaker,
+                       and write a module that exports it as the input "postfix" of an
+                       SmtpStack. Its passwords and keys are stored as secrets of the
+                       stack in this folder. It needs root, or sudo, on HOST
   --out FILE           write the program to FILE (default: standard output). If adopt
                        fails, FILE is left unchanged
-  --force              replace FILE if it exists
+  --force              replace FILE if it exists, and the secrets of --postfix
 `,
-  options: { ...connectionOptions, cluster: { type: "boolean" }, out: { type: "string" }, force: { type: "boolean" } },
+  options: {
+    ...connectionOptions,
+    cluster: { type: "boolean" },
+    postfix: { type: "string", multiple: true },
+    out: { type: "string" },
+    force: { type: "boolean" },
+  },
   takesWords: true,
   run: async ({ values, output, words: ids, cli }) => {
     const { force = false, identity, "known-hosts": knownHosts } = values;
     const file = values.out === "-" ? undefined : values.out;
     if (file !== undefined) checkOutFile(file, force);
     else if (force) throw new UsageError("--force needs --out FILE");
+    const write = (program: string): void => {
+      if (file === undefined) return output.out(program);
+      writeOutFile(file, program, force);
+      output.onFileWritten?.();
+    };
+    if (values.postfix !== undefined) {
+      const { program, listing, isComplete } = await adoptPostfixServer(cli, values, ids);
+      write(program);
+      output.err(`${listing}\n`);
+      return isComplete ? 0 : 1;
+    }
     const { connection, sshConfig } = await findConnectionWithOrigin(cli, values);
     const { program, changes } = await adopt(
       cli,
@@ -67,11 +89,7 @@ output is redirected, it prints a program that throws.
       { identity, knownHosts, sshConfig },
       output,
     );
-    if (file === undefined) output.out(program);
-    else {
-      writeOutFile(file, program, force);
-      output.onFileWritten?.();
-    }
+    write(program);
     if (changes.length === 0) return 0;
     for (const change of changes) output.err(`${change}\n`);
     if (file !== undefined) output.err(`${file} was written. Read the messages above before you run "pulumi up".\n`);

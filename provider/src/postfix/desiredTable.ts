@@ -80,7 +80,10 @@ function needsBuild(uses: readonly TableUse[]): boolean {
  * with postalias, so these use postalias. A table that is only in alias_maps may also serve as a virtual alias table,
  * and needs postmap if it has addresses as keys.
  */
-function chooseBuildTool({ path, content }: DesiredFile, uses: readonly TableUse[]): TableTool {
+export function chooseBuildTool(
+  { path, content }: Pick<DesiredFile, "path" | "content">,
+  uses: readonly TableUse[],
+): TableTool {
   const isUsedBy = (name: string): boolean => uses.some(({ parameter }) => parameter === name);
   return path === "/etc/aliases" || isUsedBy("alias_database") || (isUsedBy("alias_maps") && !hasAddressKeys(content))
     ? "postalias"

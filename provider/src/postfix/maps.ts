@@ -38,6 +38,19 @@ export function compareTablesCommand(folder: string, paths: readonly string[]): 
   return paths.length === 0 ? ["true"] : tablesCommand("the comparison of tables", "compare", folder, ...paths);
 }
 
+/** A table with the program that would build it. */
+export interface ToolTable {
+  readonly tool: TableTool;
+  readonly type: string;
+  readonly path: string;
+}
+
+/** Returns the command that prints, as a JSON list, the bad lines of each table and the state of its built file. */
+export function auditTablesCommand(folder: string, tables: readonly ToolTable[]): string[] {
+  const names = tables.map(({ tool, type, path }) => `${tool}:${type}:${path}`);
+  return tablesCommand("the audit of tables", "audit", folder, ...names);
+}
+
 /**
  * Returns the command that fails if a text table has an invalid line, or undefined if `type` is not a text table type.
  */
@@ -48,6 +61,13 @@ export function checkTextTableCommand(folder: string, type: string, path: string
 /** Whether Postfix reads a table of this type from a file that postmap or postalias builds. */
 export const isBuiltType = (type: string | undefined): boolean =>
   type !== undefined && Object.hasOwn(extensionByType, type);
+
+/** Whether Postfix reads a table of this type from its source. */
+export const isTextType = (type: string | undefined): boolean => type !== undefined && textTypes.includes(type);
+
+/** Returns the path of the file that postmap builds for a table, or undefined if it builds none. */
+export const builtTablePath = (type: string | undefined, path: string): string | undefined =>
+  isBuiltType(type) ? path + extensionByType[type!]! : undefined;
 
 /** The file extensions that a built table can have. */
 export const builtTableExtensions = [...new Set(Object.values(extensionByType))];

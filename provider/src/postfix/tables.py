@@ -3,9 +3,11 @@
 #   build FOLDER TOOL TYPE:PATH   builds the table with postmap or postalias, and fails if that drops a line
 #   check FOLDER TYPE:PATH        fails if Postfix finds a bad line in a table that it reads as text
 #   compare FOLDER PATH...        prints "TOOL TYPE:PATH" for each built table that is not what TOOL makes of PATH
+#   audit FOLDER TOOL:TYPE:PATH...  prints as JSON the bad lines of each table, and whether it was built from its source
 #
 # FOLDER has the main.cf. The tools exit with 0 when they drop a line, and their warnings quote it. A table may hold
 # passwords, so only the number of the line and the reason are printed.
+import json
 import os
 import re
 import shutil
@@ -170,6 +172,30 @@ def compare(scratch: str, paths: List[str]) -> int:
     return 0
 
 
+def audit(scratch: str, tool: str, kind: str, path: str) -> Dict[str, object]:
+    """Judges a table without changing it: a table that must be built is built from a copy of its source."""
+    ending = {**LISTABLE, "cdb": ".cdb"}.get(kind)
+    if ending is None:
+        result = run("postmap", "-c", scratch, "-q", "127.0.0.1", f"{kind}:{path}")
+        found, state = findings(path, result.log, "postmap", False), "current"
+    else:
+        copy = shutil.copyfile(path, os.path.join(tempfile.mkdtemp(dir=scratch), "table"))
+        result = run(tool, "-o", "-c", scratch, f"{kind}:{copy}")
+        found = findings(copy, result.log, tool, True)
+        if not os.path.exists(path + ending):
+            state = "unbuilt"
+        elif result.code != 0 or not os.access(path + ending, os.R_OK):
+            state = "unknown"
+        elif kind == "cdb":
+            state = "current" if read_bytes(path + ending) == read_bytes(copy + ending) else "stale"
+        else:
+            # A table of aliases may have been built with the other tool, which leaves out the last entry.
+            tables = [entries(scratch, f"{kind}:{name}") for name in (path, copy)]
+            live, rebuilt = (set(table or []) - {"@\t@"} for table in tables)
+            state = "unknown" if None in tables else "current" if live == rebuilt else "stale"
+    return {"state": state, "findings": [finding._asdict() for finding in found]}
+
+
 def main(action: str, folder: str, *arguments: str) -> int:
     with tempfile.TemporaryDirectory(dir="/run" if os.access("/run", os.W_OK) else None) as scratch:
         if action == "compare":
@@ -178,6 +204,9 @@ def main(action: str, folder: str, *arguments: str) -> int:
             write_configuration(scratch, utf8.output.encode())
             return compare(scratch, list(arguments))
         write_configuration(scratch, read_bytes(os.path.join(folder, "main.cf")))
+        if action == "audit":
+            print(json.dumps([audit(scratch, *table.split(":", 2)) for table in arguments]))
+            return 0
         return build(scratch, *arguments) if action == "build" else check(scratch, *arguments)
 
 

@@ -69,7 +69,8 @@ interface TextUse {
   readonly format: TextFormat | undefined;
 }
 
-function formatOfUse({ parameter, type }: TableUse): TextFormat | undefined {
+/** Returns the format of a file that a parameter names, or undefined if Postfix does not read it as text. */
+export function formatOfUse({ parameter, type }: TableUse): TextFormat | undefined {
   if (type !== undefined) return formatOfTableType(type);
   if (parameter === "alias_database" || parameter === "alias_maps") return "table";
   if (parameter === "bounce_template_file") return "text";

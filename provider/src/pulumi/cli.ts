@@ -21,23 +21,27 @@ export interface PulumiCliResult {
  *
  * @param timeoutSeconds 0 disables the timeout
  * @param env variables to add to the environment of this process
+ * @param stdin the text for the command's standard input, which is the place for a secret
  */
 export function runPulumiCli(
   { stack, cwd }: StackChoice,
   args: readonly string[],
   timeoutSeconds = 60,
   env: Readonly<Record<string, string>> = {},
+  stdin?: string,
 ): Promise<PulumiCliResult> {
   const argv = [...args, "--non-interactive", ...(stack === undefined ? [] : ["--stack", stack])];
-  return new Promise((resolve) =>
-    execFile(
+  return new Promise((resolve) => {
+    const child = execFile(
       "pulumi",
       argv,
       { cwd, env: { ...process.env, ...env }, maxBuffer: 256 * 1024 * 1024, timeout: timeoutSeconds * 1000 },
       (error, text, stderr) =>
         resolve({ text, ...(error ? { problem: stderr.trim() || explainExecError(error, cwd) } : {}) }),
-    ),
-  );
+    );
+    // A command that ends without reading its input reports the cause itself.
+    if (stdin !== undefined) child.stdin?.on("error", () => undefined).end(stdin);
+  });
 }
 
 /**

@@ -1,0 +1,109 @@
+/** Reads every file that a configuration names, and has Postfix's own tools judge the tables among them. */
+import { chooseBuildTool } from "../../postfix/desiredTable";
+import { builtTablePath, isBuiltType, isTextType, type ToolTable } from "../../postfix/maps";
+import { certificateBundle, isSnakeoil } from "./debian";
+import { decodeFile } from "./fileText";
+import { findNestedReferences, findReferences, sniParameter, type Reference } from "./references";
+import type { Configuration, ReadLimits, Server, ServerFile, TableAudit } from "./server";
+
+/** The files go through one ssh command, and then into the program and into every state of the stack. */
+export const readLimits: ReadLimits = { each: 1024 * 1024, total: 8 * 1024 * 1024 };
+
+/** The most paths in one command line. */
+const batchSize = 100;
+
+export interface NamedFile {
+  readonly path: string;
+  readonly references: readonly Reference[];
+  readonly found: ServerFile;
+  /** Undefined if the file was not read, or is no text. */
+  readonly text: string | undefined;
+  /** Set if the file is the source of a table. */
+  readonly table?: ToolTable | undefined;
+  /** Whether there is a built table, although there is no source. */
+  readonly isOnlyBuilt?: boolean;
+  readonly audit?: TableAudit | undefined;
+}
+
+/** Whether each machine has a file of its own at this path, which must not be read. */
+export const isOwnToEachMachine = (path: string): boolean => isSnakeoil(path) || path === certificateBundle;
+
+/** Returns the files in the order of their paths. */
+export async function readNamedFiles(server: Server, configuration: Configuration): Promise<NamedFile[]> {
+  const files = await readClosure(server, findReferences(configuration));
+  // The built file of an SNI table has the certificates instead of their paths.
+  const tables = files.flatMap(({ table, text, references }) =>
+    table && text !== undefined && !references.some(({ parameter }) => parameter === sniParameter) ? [table] : [],
+  );
+  const audits = await askInBatches(tables, (batch) => server.audit(batch));
+  const builtPaths = files.map(({ table, found }) =>
+    table && found.state === "absent" ? builtTablePath(table.type, table.path) : undefined,
+  );
+  const built = await lookAtFiles(
+    server,
+    builtPaths.filter((path) => path !== undefined),
+  );
+  return files.map((file, index) => ({
+    ...file,
+    audit: file.table && audits.get(file.table),
+    isOnlyBuilt: (built.get(builtPaths[index] ?? "")?.state ?? "absent") !== "absent",
+  }));
+}
+
+/** Finds out whether the files exist and which packages they belong to, without reading them. */
+export function lookAtFiles(server: Server, paths: readonly string[]): Promise<Map<string, ServerFile>> {
+  return askInBatches([...new Set(paths)], (batch) => server.files(batch, { each: 0, total: 0 }));
+}
+
+/** Reads the files, then the files that these name, and so on. */
+async function readClosure(server: Server, start: readonly Reference[]): Promise<NamedFile[]> {
+  const files = new Map<string, NamedFile & { references: Reference[] }>();
+  const visited = new Set<string>();
+  let total = readLimits.total;
+  const read = async (batch: readonly string[]): Promise<ServerFile[]> => {
+    const found = await server.files(batch, { ...readLimits, total });
+    for (const file of found) if (file.state === "read") total -= file.content.length;
+    return found;
+  };
+  for (let pending = start; pending.length > 0;) {
+    const paths = [...new Set(pending.map(({ path }) => path))].filter((path) => !files.has(path));
+    const found = new Map([
+      ...(await lookAtFiles(server, paths.filter(isOwnToEachMachine))),
+      ...(await askInBatches(
+        paths.filter((path) => !isOwnToEachMachine(path)),
+        read,
+      )),
+    ]);
+    for (const [path, file] of found) {
+      const text = file.state === "read" ? decodeFile(file.content) : undefined;
+      files.set(path, { path, references: [], found: file, text });
+    }
+    pending = pending.flatMap((reference) => {
+      const key = JSON.stringify(reference);
+      if (visited.has(key)) return [];
+      visited.add(key);
+      const file = files.get(reference.path)!;
+      file.references.push(reference);
+      return findNestedReferences(reference, file.text ?? "");
+    });
+  }
+  return [...files.keys()].sort().map((path) => ({ ...files.get(path)!, table: tableOf(files.get(path)!) }));
+}
+
+function tableOf({ path, references, text = "" }: NamedFile): ToolTable | undefined {
+  const types = references.map(({ type }) => type);
+  const type = types.find(isBuiltType) ?? types.find(isTextType);
+  return type === undefined ? undefined : { tool: chooseBuildTool({ path, content: text }, references), type, path };
+}
+
+async function askInBatches<Question, Answer>(
+  questions: readonly Question[],
+  ask: (batch: readonly Question[]) => Promise<readonly Answer[]>,
+): Promise<Map<Question, Answer>> {
+  const answers = new Map<Question, Answer>();
+  for (let start = 0; start < questions.length; start += batchSize) {
+    const batch = questions.slice(start, start + batchSize);
+    (await ask(batch)).forEach((answer, index) => answers.set(batch[index]!, answer));
+  }
+  return answers;
+}

@@ -1,0 +1,127 @@
+/** Asks a server about its Postfix over ssh. */
+import { PacemakerError } from "../../common/errors";
+import { readNodeScript } from "../../common/nodeScripts";
+import { pythonCommand } from "../../common/python";
+import { parseMainCf } from "../../postfix/mainCf";
+import { auditTablesCommand, type ToolTable } from "../../postfix/maps";
+import { parseMasterCf } from "../../postfix/masterCf";
+import type { Host } from "../../ssh/exec";
+
+export const configFolder = "/etc/postfix";
+
+/** The content of main.cf and master.cf. */
+export interface Configuration {
+  /** The parameters that main.cf sets, as `postconf -n` prints them. */
+  readonly main: ReadonlyMap<string, string>;
+  /** The fields of each service, keyed by "service/type". */
+  readonly master: ReadonlyMap<string, string>;
+  /** The values of the parameters that main.cf does not set. */
+  readonly defaults: ReadonlyMap<string, string>;
+}
+
+export interface Listener {
+  /** "ADDRESS:PORT", or the path of a Unix socket. */
+  readonly address: string;
+  readonly unit: string;
+  readonly package: string | null;
+}
+
+export interface ServerSettings extends Configuration {
+  /** Whether the system is Debian, or is derived from it. */
+  readonly isDebian: boolean;
+  /** The values of myhostname, mydomain and mynetworks, which Postfix can derive from the machine. */
+  readonly derived: ReadonlyMap<string, string>;
+  /** The names in main.cf that are no parameters, and that nothing refers to. */
+  readonly unused: readonly string[];
+  readonly listeners: readonly Listener[];
+}
+
+export interface ReadFile {
+  readonly state: "read";
+  readonly content: Buffer;
+  readonly owner: string;
+  readonly group: string;
+  readonly mode: number;
+  /** Whether the path, or a folder in it, is a symbolic link. */
+  readonly isLinked: boolean;
+  /** Whether a folder keeps other users from the file, whatever its mode is. */
+  readonly isHidden: boolean;
+}
+
+export type ServerFile = { readonly package?: string | null } & (
+  | ReadFile
+  | { readonly state: "absent" | "irregular" }
+  | { readonly state: "oversized"; readonly size: number }
+  | { readonly state: "unreadable"; readonly reason: string }
+);
+
+export interface TableAudit {
+  /** How the built file relates to the source. A table that is not built is "current". */
+  readonly state: "current" | "stale" | "unbuilt" | "unknown";
+  /** The lines that Postfix warns of. A reason quotes nothing. */
+  readonly findings: readonly { readonly line: number | null; readonly reason: string }[];
+}
+
+/** The most bytes of content that are read: of each file, and of all files together. */
+export interface ReadLimits {
+  readonly each: number;
+  readonly total: number;
+}
+
+/** What `adopt` asks a server. Each list of answers has the order of the question. */
+export interface Server {
+  settings(): Promise<ServerSettings>;
+  files(paths: readonly string[], limits: ReadLimits): Promise<ServerFile[]>;
+  audit(tables: readonly ToolTable[]): Promise<TableAudit[]>;
+}
+
+type SettingsReply =
+  | { readonly problem: "absent" | "unreadable" }
+  | (Omit<ServerSettings, "main" | "master" | "defaults" | "derived"> &
+      Readonly<Record<"main" | "master" | "defaults" | "derived", string>>);
+
+export function serverOverSsh(host: Host): Server {
+  const survey = <Reply>(args: readonly string[], stdin?: string): Promise<Reply> =>
+    ask(host, pythonCommand("-c", readNodeScript(__dirname, "survey.py"), ...args), stdin);
+  return {
+    settings: async () => parseSettings(host, await survey(["settings"])),
+    async files(paths, { each, total }) {
+      const files = await survey<{ content?: string }[]>(["files", String(each), String(total)], JSON.stringify(paths));
+      return files.map((file) => ({ ...file, content: Buffer.from(file.content ?? "", "base64") }) as ServerFile);
+    },
+    audit: (tables) => ask(host, auditTablesCommand(configFolder, tables)),
+  };
+}
+
+/** An error quotes nothing of the output, which may have passwords that no `SecretSet` knows yet. */
+async function ask<Reply>(host: Host, argv: readonly string[], stdin = ""): Promise<Reply> {
+  const { code, stdout } = await host.exec(argv, { stdin, rights: "root", reads: true, timeoutSeconds: 120 });
+  if (code === 127) throw failure(host, "Python is not installed there. Install python3.");
+  if (code !== 0) throw failure(host, `Python ended with the code ${code} there. It must have version 3.6 or newer.`);
+  try {
+    return JSON.parse(stdout.trimEnd().split("\n").at(-1)!) as Reply;
+  } catch {
+    throw failure(host, "its answer is not JSON. Check whether the login shell prints extra output.");
+  }
+}
+
+function parseSettings(host: Host, reply: SettingsReply): ServerSettings {
+  if ("problem" in reply)
+    throw failure(
+      host,
+      reply.problem === "absent"
+        ? `it has no /usr/sbin/postconf or no ${configFolder}/main.cf. Name the server that runs Postfix.`
+        : `main.cf or master.cf is unreadable or invalid. Run "postconf -n" and "postconf -M" there to see the cause.`,
+    );
+  const derived = parseMainCf(reply.derived);
+  return {
+    ...reply,
+    main: parseMainCf(reply.main),
+    master: parseMasterCf(reply.master),
+    defaults: new Map([...parseMainCf(reply.defaults), ...derived]),
+    derived,
+  };
+}
+
+const failure = ({ label, address }: Host, cause: string): PacemakerError =>
+  new PacemakerError("configuration", `the Postfix of ${label} cannot be read: ${cause}`, address);
