@@ -22,7 +22,6 @@ const exempt = [
   "provider/src/cluster/transaction/runner.py",
   "provider/src/postfix/check.sh",
   "provider/src/postfix/dialogue.py",
-  "provider/src/postfix/setup.py",
   "provider/src/ssh/session.py",
 ];
 

@@ -1,8 +1,8 @@
 /** The nodes of a generated cluster. They answer from memory, and refuse every command that they do not know. */
 import type { JobResults } from "../../provider/src/lint/collect/probe";
 import type { OpenHost } from "../../provider/src/cluster/nodes/nodeSet";
-import type { PostfixSetup } from "../../provider/src/postfix/sync";
 import type { GeneratedCluster } from "./cluster";
+import { postfixSetup } from "./postfixSetup";
 import { nodeNames } from "./services";
 
 /** @param hosts the address of each node, in the order of `nodeNames` */
@@ -94,13 +94,7 @@ function unitProperties(unit: string, isActive: boolean): string {
 
 /** What the node tells `lint`. Its units are enabled, and each Postfix differs between the nodes, so that both are reported. */
 function lintAnswers(node: string, units: readonly string[], shown: string, addresses: string): string {
-  const setup: PostfixSetup = {
-    version: "3.7.11",
-    names: [],
-    main: { relayhost: `relay-${node.at(-1)}` },
-    master: {},
-    files: {},
-  };
+  const setup = postfixSetup({ main: { relayhost: `relay-${node.at(-1)}` } });
   const outputs = [
     ["addresses", addresses],
     ["units", shown.replaceAll("=disabled", "=enabled")],

@@ -8,6 +8,7 @@ import {
 } from "../../provider/src/lint/evidence";
 import type { ClusterStatus } from "../../provider/src/model/status";
 import { parseUnit } from "../../provider/src/model/unit";
+import { postfixSetup } from "../../harness/generated/postfixSetup";
 import { cibWith } from "../model/fixtures";
 
 export interface Given {
@@ -161,7 +162,7 @@ export const postfix = (
       {
         folder: "/etc/postfix",
         settings: { parameters: new Map(Object.entries(parameters)), services: [] },
-        setup: { version: "3.7.11", names: [], master: {}, files: {}, main: parameters },
+        setup: postfixSetup({ main: parameters }),
         uses,
       },
     ],

@@ -2,11 +2,12 @@
 import { z } from "zod";
 import { collectLintEvidence, tryFencingDevices } from "../lint/collect/collect";
 import type { Connection } from "../common/connection";
-import { parsePromisedOutage, type LintEvidence } from "../lint/evidence";
+import { parsePromisedOutage } from "../lint/evidence";
+import type { DeclaredDifferences } from "../postfix/sync";
 import { runLintRules, runRecommendationRules, lintRules, type Finding } from "../lint";
 import { defineCommand, type Output, type Cli } from "./command";
-import { connectionOptions, withConnection, type ConnectionValues } from "./connection";
-import { readPerNodeValues } from "./perNode";
+import { connectionOptions, stackOfConnection, withConnection, type ConnectionValues } from "./connection";
+import { readDeclaredDifferences } from "./perNode";
 import { parseConfigObject, parseConfigString, runPulumiCli } from "../pulumi/cli";
 import { UsageError } from "./usage";
 
@@ -34,18 +35,17 @@ docs/reference/cli.md describes each rule. Recommendations do not affect the exi
     const [ignored, longestOutage] = await Promise.all([readIgnoredRules(values), readLongestOutageMs(values)]);
     const json = values.json === true;
     return withConnection(cli, values, async (connection) => {
-      const perNode = await readPerNodeValues(values, cli.deployment.session(connection));
-      const options = { json, ignored, longestOutage, perNode };
+      const differences = await readDeclaredDifferences(stackOfConnection(values), cli.deployment.session(connection));
+      const options = { json, ignored, longestOutage, ...differences };
       return lint(cli, connection, options, output);
     });
   },
 });
 
-interface LintOptions {
+interface LintOptions extends DeclaredDifferences {
   readonly json: boolean;
   readonly ignored: readonly string[];
   readonly longestOutage: number | undefined;
-  readonly perNode: NonNullable<LintEvidence["perNode"]>;
 }
 
 /** Runs the lint rules and prints the findings. Returns exit code 0 if there are none and every node was checked. */
@@ -58,7 +58,7 @@ async function lint(
   const session = cli.deployment.session(connection);
   const { evidence, unseen: uncheckedNodes } = await collectLintEvidence(session);
   const deviceTrials = await tryFencingDevices(session, evidence, !ignored.includes("power-status"));
-  const findings = runLintRules({ ...evidence, ...declared, deviceTrials }, ignored);
+  const findings = runLintRules({ ...evidence, ...declared, deviceTrials, secrets: session.secrets }, ignored);
   const recommendations = runRecommendationRules(evidence, ignored);
   if (json) out(`${JSON.stringify({ findings, recommendations, ignored }, undefined, 2)}\n`);
   else out(formatLintFindings(findings, recommendations));

@@ -1,23 +1,27 @@
-/** Finds the main.cf parameters for which the stack declares a different value on each node. */
+/** Finds the differences between the nodes' Postfix that the stack declares: `perNode` values, and `verifySync: false`. */
 import { postfixConfigFolder, postfixInstanceOfUnit, defaultPostfixInstance } from "../postfix/instance";
 import type { MainChanges } from "../postfix/mainCf";
-import type { PerNodeValues } from "../postfix/sync";
+import type { DeclaredDifferences, PerNodeValues } from "../postfix/sync";
 import { mainParametersForNode, type MainValue } from "../postfix/desiredFiles";
 import type { StackResource } from "./status/drift";
-import type { ConnectionValues } from "./connection";
+import type { StackChoice } from "../pulumi/cli";
 import { exportClusterResources } from "./stackState";
 import type { ClusterSession } from "../session/clusterSession";
 
-/**
- * Reads the declared `perNode` values of main.cf from the stack's state. The result is empty if the connection is not the
- * stack's, or the state cannot be read.
- */
-export async function readPerNodeValues(
-  values: ConnectionValues,
+/** The result is empty if the connection is not a stack's, or the state cannot be read. */
+export async function readDeclaredDifferences(
+  stack: StackChoice | undefined,
   session: ClusterSession,
-): Promise<Map<string, PerNodeValues>> {
-  if (values.host !== undefined || values.connection !== undefined) return new Map();
-  return collectPerNodeValues((await exportClusterResources(values, session)).found);
+): Promise<DeclaredDifferences> {
+  return collectDeclaredDifferences(stack ? (await exportClusterResources(stack, session)).found : []);
+}
+
+export function collectDeclaredDifferences(resources: readonly StackResource[]): DeclaredDifferences {
+  const accepting = resources.filter(({ kind, state }) => kind === "systemdResource" && state.verifySync === false);
+  return {
+    perNode: collectPerNodeValues(resources),
+    acceptingServices: accepting.map(({ state }) => String(state.resourceId)),
+  };
 }
 
 /**

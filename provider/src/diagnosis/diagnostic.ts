@@ -79,6 +79,8 @@ export type DiagnosticCode =
   | "mail-waits"
   | "mail-stalls"
   | "certificate-expiry"
+  | "postfix-differs"
+  | "postfix-uncompared"
   // No specific cause was found.
   | "node-allowed"
   | "unknown-reason";

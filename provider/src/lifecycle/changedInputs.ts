@@ -12,7 +12,6 @@ const providerOnlyInputs = [
   "rollback",
   "strandedMail",
   "failedStatus",
-  "verifySync",
   "maxDisruption",
   "survives",
 ];

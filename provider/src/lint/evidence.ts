@@ -8,6 +8,7 @@ import type { ClusterStatus } from "../model/status";
 import type { Unit } from "../model/unit";
 import { child, children } from "../model/xml";
 import type { PostfixSettings } from "../postfix/hotStandby";
+import type { OutputSource } from "../common/toolOutput";
 import type { PerNodeValues, PostfixSetup } from "../postfix/sync";
 import type { Listener } from "./servers/listeners";
 import type { ServerUse } from "./servers/uses";
@@ -32,6 +33,10 @@ export interface LintEvidence {
   readonly longestOutage?: number | undefined;
   /** The values that the stack declares with `perNode`, by the configuration directory of the Postfix instance. */
   readonly perNode?: ReadonlyMap<string, PerNodeValues>;
+  /** The ids of the services for which the stack declares `verifySync: false`. */
+  readonly acceptingServices?: readonly string[];
+  /** The secrets to mask in what the nodes have answered. */
+  readonly secrets?: OutputSource["secrets"];
 }
 
 /**

@@ -143,3 +143,6 @@ export function buildDifferences(build: FileBuild, observed: ObservedFiles): str
 export function isPackageFile(path: string): boolean {
   return /^\/(etc|usr)\/.*\bpulumi-pacemaker\b/.test(path);
 }
+
+/** The folder on each node that has the revisions of the rollouts. See cluster/nodes/fileRevisions.ts. */
+export const revisionFolder = "/var/lib/pulumi-pacemaker-files";

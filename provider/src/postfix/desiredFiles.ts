@@ -274,6 +274,13 @@ export function mainParametersForNode(
   );
 }
 
+/** Returns the names of the parameters that are declared with `perNode`. */
+export function perNodeParameters(main: DeclaredPostfix["main"]): string[] {
+  return Object.entries(main).flatMap(([name, value]) =>
+    typeof value === "object" && value !== null && "perNode" in value ? name : [],
+  );
+}
+
 /** Converts a declared value to its main.cf text for one node. Throws if `perNode` has no value for the node. */
 function formatMainValue(resource: string, name: string, value: MainValue, node: string): string | null {
   if (value === null || typeof value === "string") return value;

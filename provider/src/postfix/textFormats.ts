@@ -27,7 +27,7 @@ export const formatOfTableType = (type: string): TextFormat | undefined =>
  * The parameters in which a path stands for the words in that file. In others it is a certificate, a program, a log or
  * a folder. `myorigin` takes a file on Debian.
  */
-const listParameters: readonly string[] = [
+export const listParameters: readonly string[] = [
   "authorized_flush_users",
   "authorized_mailq_users",
   "authorized_submit_users",

@@ -1,63 +1,46 @@
-/** Warns if Postfix is configured differently on the nodes of the cluster. */
-import { PacemakerError } from "../common/errors";
+/** Reads the Postfix setup of the nodes for a comparison, with one command for each node. */
+import type { NodeClient } from "../cluster/nodes/nodeSet";
+import { queryNodes } from "../cluster/nodes/onEach";
 import type { ClusterStatus } from "../model/status";
-import { describeSetupDifferences, postfixSetupScript, type PostfixSetup } from "../postfix/sync";
-import { pythonCommand } from "../common/python";
-import { indent } from "../common/reporter";
-import { asPacemakerError, findNodeByName, parseToolOutput, type NodeClient } from "../cluster/nodes/nodeSet";
-import { quoteOutput } from "../common/toolOutput";
+import { postfixSetupScript, type PlannedSettings, type PostfixSetup } from "../postfix/sync";
+import { runNodeProgram } from "./python";
 
 /** The timeout of the script that reads the Postfix configuration of one node. */
-const readTimeoutSeconds = 30;
+const timeoutSeconds = 30;
 
-/**
- * Compares the effective Postfix configuration of the online nodes, with one command per node, and warns about
- * differences. Never throws: a node that cannot be read causes a warning too.
- */
-export async function warnOfPostfixDifferences(
-  session: NodeClient,
-  { nodes }: ClusterStatus,
-  resource: string,
-  instance: string,
-): Promise<void> {
-  const online = nodes.filter((node) => node.online && !node.pending);
-  const setups = new Map<string, PostfixSetup>();
-  const readErrors: string[] = [];
-  await Promise.all(
-    online.map(async ({ name }) => {
-      try {
-        setups.set(name, await readPostfixSetup(session, name, instance));
-      } catch (error) {
-        readErrors.push(`${name}: ${asPacemakerError(error).message}`);
-      }
-    }),
-  );
-  if (readErrors.length > 0)
-    session.reporter.warn(
-      resource,
-      `the Postfix configuration could not be compared on all nodes:\n${indent(readErrors.sort().join("\n"))}`,
-    );
-  const differences = describeSetupDifferences(setups);
-  if (differences.length > 0)
-    session.reporter.warn(
-      resource,
-      `the Postfix configuration differs between the nodes, so a failover would change its behavior:\n${quoteOutput(session, differences.join("\n"))}\n` +
-        `Make it identical by hand, or declare it with the "postfix" input.`,
-    );
+export interface NodeSetups {
+  readonly setups: ReadonlyMap<string, PostfixSetup>;
+  /** By node: why it could not be read. That is no proof of a difference. */
+  readonly unread: ReadonlyMap<string, string>;
 }
 
-async function readPostfixSetup(session: NodeClient, node: string, instance: string): Promise<PostfixSetup> {
-  const clusterNode = await findNodeByName(session, node);
-  if (!clusterNode) throw new PacemakerError("connect", `it cannot be reached by ssh`);
-  const { code, stdout, stderr } = await clusterNode.host.exec(pythonCommand("-"), {
-    reads: true,
-    stdin: postfixSetupScript(instance),
-    timeoutSeconds: readTimeoutSeconds,
+/** Returns the nodes that could run Postfix now. */
+export const comparedNodes = ({ nodes }: ClusterStatus): string[] =>
+  nodes.filter(({ online, pending, isRemote }) => online && !pending && !isRemote).map(({ name }) => name);
+
+/**
+ * Reads the nodes in parallel, as root if the login may.
+ *
+ * @param plannedFor returns what the program is going to change on a node
+ */
+export async function readPostfixSetups(
+  session: NodeClient,
+  nodes: readonly string[],
+  instance: string,
+  plannedFor?: (node: string) => PlannedSettings,
+): Promise<NodeSetups> {
+  const results = await queryNodes(session, nodes, (clusterNode) => {
+    const { node, host } = clusterNode;
+    const source = postfixSetupScript(instance, { node, planned: plannedFor?.(node), scale: host });
+    const program = { name: "the comparison of Postfix", source, timeoutSeconds, shownFields: [] };
+    return runNodeProgram<PostfixSetup>(session, clusterNode, program);
   });
-  if (code === 0) return parseToolOutput(clusterNode, "postconf", stdout, (text) => JSON.parse(text) as PostfixSetup);
-  throw new PacemakerError(
-    "cluster",
-    `postconf failed with exit code ${code}:\n${quoteOutput(clusterNode.host, stderr)}`,
-    clusterNode.host.address,
-  );
+  const setups = new Map<string, PostfixSetup>();
+  const unread = new Map<string, string>();
+  for (const node of [...nodes].sort()) {
+    const result = results.get(node) ?? { error: "it cannot be reached by ssh" };
+    if ("output" in result) setups.set(node, result.output);
+    else unread.set(node, result.error);
+  }
+  return { setups, unread };
 }

@@ -3,9 +3,8 @@
  * earlier time than the others, which every user can find out without the stack's state.
  */
 import type { FileSet } from "../../marks/outdated";
+import { revisionFolder } from "../../model/files";
 import type { Host } from "../../ssh/exec";
-
-export const revisionFolder = "/var/lib/pulumi-pacemaker-files";
 
 export const revisionPath = (key: string): string => `${revisionFolder}/${key}`;
 
@@ -15,9 +14,11 @@ export interface FileRevision extends FileSet {
   readonly time: number;
 }
 
-export function writeRevisionCommand({ key, readers }: FileSet, time: number): string[] {
-  const line = [key, time, ...readers].join(" ");
-  return ["/bin/sh", "-c", 'mkdir -p "$1" && echo "$3" >"$2"', "revision", revisionFolder, revisionPath(key), line];
+/** @param perNode the names of Postfix's `perNode` parameters, which get a second line for the comparison of the nodes */
+export function writeRevisionCommand({ key, readers }: FileSet, time: number, perNode?: readonly string[]): string[] {
+  const lines = [[key, time, ...readers], ...(perNode ? [["per-node:", ...perNode]] : [])];
+  const text = lines.map((words) => words.join(" ")).join("\n");
+  return ["/bin/sh", "-c", 'mkdir -p "$1" && echo "$3" >"$2"', "revision", revisionFolder, revisionPath(key), text];
 }
 
 export async function readRevisions(host: Host, node: string): Promise<FileRevision[]> {

@@ -60,7 +60,7 @@ export async function judge(
     ...describeRemarks(explanation, "node-unclean", "unfenced-node", "fencing-failed", "network-fault"),
     ...explanation.smtp.flatMap(describeSmtpWarnings),
     ...describeRemarks(explanation, "mail-stalls", "mail-waits", "certificate-expiry", "unguarded-node"),
-    ...describeRemarks(explanation, "stray-host", "outdated-files", "refused-unit"),
+    ...describeRemarks(explanation, "stray-host", "outdated-files", "refused-unit", "postfix-differs"),
     ...describeStopped(inspection, guards),
     ...describeDoubts(explanation),
     ...(await findWeaknesses(services)),

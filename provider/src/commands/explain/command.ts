@@ -22,6 +22,9 @@ import { exportClusterResources } from "../stackState";
 import { detectDrift, findMissingFiles } from "../status/drift";
 import { UsageError } from "../usage";
 import { diagnoseOutdatedNodes, readFileRevisions, type MissingFiles } from "../../diagnosis/outdatedNodes";
+import { findDifferingNodes, withoutOutdatedNodes } from "../../diagnosis/differingNodes";
+import type { DeclaredDifferences } from "../../postfix/sync";
+import { collectDeclaredDifferences, readDeclaredDifferences } from "../perNode";
 import { findStrayHosts } from "../../diagnosis/strayHosts";
 import { findRefusedUnits } from "../../diagnosis/refusedUnits";
 
@@ -36,9 +39,9 @@ mail, and whether that mail leaves.
                        (default: all resources)
   --check              print one line for a monitoring system, and exit with 0 (served,
                        with a standby), 1 (served, but the next failure is an outage,
-                       a node lacks files, mail does not leave, or a certificate
-                       expires), 2 (not served, or a resource is missing) or 3 (could
-                       not ask)
+                       a node lacks files or has another Postfix configuration, mail
+                       does not leave, or a certificate expires), 2 (not served, or a
+                       resource is missing) or 3 (could not ask)
   --connect            also connect to the addresses of each Postfix stack from this
                        machine, which shows a firewall or a wrong route
   --json               print the result as JSON
@@ -72,7 +75,7 @@ interface ExplainOptions {
 /** Prints the explanation for the given resources, or for all. Returns exit code 1 if any of them is not running. */
 async function explain(
   session: ClusterSession,
-  { ids, connect, json }: ExplainOptions,
+  { ids, connect, json, stack }: ExplainOptions,
   { out }: Output,
 ): Promise<number> {
   const inspection = await inspectCluster(session);
@@ -80,7 +83,7 @@ async function explain(
   const unknown = ids.find((id) => !known.includes(id));
   if (unknown !== undefined)
     throw new UsageError(`the cluster has no resource "${unknown}"; it has ${known.join(", ") || "none"}`);
-  const explanation = await collectExplanation(session, inspection, ids, connect);
+  const explanation = await collectExplanation(session, inspection, ids, { connect, stack });
   out(json ? `${JSON.stringify(explanation, undefined, 2)}\n` : formatExplanation(explanation, ids.length > 0));
   return explanation.answers.some(({ state }) => state !== "runs") ? 1 : 0;
 }
@@ -95,7 +98,7 @@ async function check(
   const inspection = await inspectCluster(session);
   const known = listExplainableIds(inspection);
   const present = ids.filter((id) => known.includes(id));
-  const explanation = await collectExplanation(session, inspection, present, connect, compared?.missingFiles);
+  const explanation = await collectExplanation(session, inspection, present, { connect, stack }, compared);
   const subject: CheckSubject = {
     inspection,
     explanation,
@@ -113,10 +116,13 @@ async function check(
   return result.code;
 }
 
-async function compareWithStack(
-  session: ClusterSession,
-  stack: StackChoice,
-): Promise<Pick<CheckSubject, "missing" | "unread"> & { missingFiles?: MissingFiles[] }> {
+/** What the stack's state adds to a check. */
+interface StackComparison extends Pick<CheckSubject, "missing" | "unread"> {
+  readonly missingFiles?: readonly MissingFiles[];
+  readonly declared?: DeclaredDifferences;
+}
+
+async function compareWithStack(session: ClusterSession, stack: StackChoice): Promise<StackComparison> {
   const { found, problem } = await exportClusterResources(stack, session);
   if (problem !== undefined) return { missing: [], unread: [`the stack's state could not be read: ${problem}`] };
   const { deployment } = session;
@@ -126,6 +132,7 @@ async function compareWithStack(
   ]);
   return {
     missingFiles,
+    declared: collectDeclaredDifferences(found),
     missing: drift.filter(({ isGone }) => isGone).map(({ resourceId }) => resourceId),
     unread: drift.flatMap((one) => (one.problem ? `${one.resourceId} could not be compared: ${one.problem}` : [])),
   };
@@ -135,28 +142,33 @@ async function collectExplanation(
   session: ClusterSession,
   inspection: ClusterInspection,
   ids: readonly string[],
-  connect: boolean,
-  missingFiles: readonly MissingFiles[] = [],
+  { connect, stack }: Pick<ExplainOptions, "connect" | "stack">,
+  compared?: StackComparison,
 ): Promise<Explanation> {
   const requested = requestedPrimitives(inspection, ids);
   const targets = findSmtpTargetsWithPorts(inspection).filter(
     ({ service, addressId }) => requested.has(service) || requested.has(addressId),
   );
-  const [smtp, standbys, queues, membership, network, revisions, strayHosts, refusedUnits] = await Promise.all([
-    probeSmtp(session, inspection, targets),
-    probeStandbys(session, inspection, targets),
-    readServiceQueues(session, inspection, (id) => requested.has(id)),
-    inspectMembership(session, inspection.from),
-    surveyNetwork(session, inspection, (id) => requested.has(id)),
-    readFileRevisions(session, inspection),
-    findStrayHosts(session, inspection),
-    findRefusedUnits(session, inspection, requested),
-  ]);
+  const [smtp, standbys, queues, membership, network, revisions, strayHosts, refusedUnits, differing] =
+    await Promise.all([
+      probeSmtp(session, inspection, targets),
+      probeStandbys(session, inspection, targets),
+      readServiceQueues(session, inspection, (id) => requested.has(id)),
+      inspectMembership(session, inspection.from),
+      surveyNetwork(session, inspection, (id) => requested.has(id)),
+      readFileRevisions(session, inspection),
+      findStrayHosts(session, inspection),
+      findRefusedUnits(session, inspection, requested),
+      findDifferingNodes(session, inspection, requested, compared?.declared, () =>
+        readDeclaredDifferences(stack, session),
+      ),
+    ]);
   const [unmanaged, deliveries, unconnected] = await Promise.all([
     findUnmanagedServices(session, inspection, queues),
     readDeliveries(session, queues),
     connectFromHere(session, connect ? smtp : []),
   ]);
+  const outdated = diagnoseOutdatedNodes(inspection.cib, requested, revisions, compared?.missingFiles);
   const nodeRemarks = [
     ...diagnoseNetwork(inspection, network),
     ...unconnected.map(diagnoseFailedConnection),
@@ -164,7 +176,8 @@ async function collectExplanation(
     ...membership,
     ...strayHosts,
     ...refusedUnits,
-    ...diagnoseOutdatedNodes(inspection.cib, requested, revisions, missingFiles),
+    ...outdated,
+    ...withoutOutdatedNodes(differing, outdated),
     ...diagnoseReplicas(await readSpoolReplicas(session, inspection, queues)),
     ...diagnoseSpools(inspection.cib, queues),
   ];

@@ -28,6 +28,8 @@ import {
 } from "./probe";
 import { quoteOutput } from "../../common/toolOutput";
 import { serverUsesProgram, type PostfixTexts, type ServerUse } from "../servers/uses";
+import type { PostfixSetup } from "../../postfix/sync";
+import { readPostfixSetups } from "../../remotePostfix/configDifferences";
 import { describeDevices } from "../../fencing/agents";
 import { tryDevice, type DeviceTrial } from "../../fencing/trial";
 import { enabledFencingDevices } from "../../model/fencing";
@@ -65,8 +67,10 @@ export async function collectLintEvidence(
         if (!nodeStatus?.online) throw new PacemakerError("connect", `${node} is offline.`);
         const snapshot = await inspectNode(session, node, targets);
         const postfix = new Map<string, PostfixSnapshot>();
-        for (const [instance, one] of snapshot.postfix)
-          postfix.set(instance, { ...one, uses: await findServerUses(session, node, one.setup) });
+        for (const [instance, one] of snapshot.postfix) {
+          const setup = (await readSetupWithSudo(session, node, instance)) ?? one.setup;
+          postfix.set(instance, { ...one, setup, uses: await findServerUses(session, node, setup) });
+        }
         nodes.set(node, { ...snapshot, postfix });
       } catch (error) {
         unseen.push({ node, error: asPacemakerError(error) });
@@ -75,6 +79,17 @@ export async function collectLintEvidence(
   );
   const statusAfter = await readStatus(clusterNode);
   return { evidence: { ...clusterEvidence, nodes, status: withoutChangedResources(status, statusAfter) }, unseen };
+}
+
+/** The inspection script runs without sudo, so for a login other than root it leaves out files such as passwords. */
+async function readSetupWithSudo(
+  session: NodeClient,
+  node: string,
+  instance: string,
+): Promise<PostfixSetup | undefined> {
+  const { user = "root", sudo } = session.connection;
+  if (user === "root" || sudo === false) return undefined;
+  return (await readPostfixSetups(session, [node], instance)).setups.get(node);
 }
 
 /** Tries one device after the other, because several may share a power switch that allows one login at a time. */
@@ -128,7 +143,7 @@ export async function inspectPostfix(
 
 /** Runs the inspection script on a node, and returns the state of its systemd units, addresses and files. */
 function inspectNode(session: NodeClient, node: string, targets: InspectionTargets): Promise<NodeSnapshot> {
-  const script = buildInspectionScript(targets, session.connection);
+  const script = buildInspectionScript(targets, session.connection, node);
   return runScript(session, node, script, (text) => parseNodeSnapshot(targets, JSON.parse(text) as JobResults));
 }
 

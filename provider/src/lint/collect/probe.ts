@@ -110,7 +110,7 @@ all=$({ printf '%s\n' $direct; starters $(printf '%s\n' $direct | grep '\.servic
 const showPostfixSettingsScript = `folder=$("$@") && exec postconf -c "$folder" ${emptyMynetworksOption} -x ${greetingParameters.join(" ")}`;
 
 /** Returns the Python script that runs all inspection commands on a node. */
-export function buildInspectionScript(targets: InspectionTargets, scale: TimeoutScale = {}): string {
+export function buildInspectionScript(targets: InspectionTargets, scale: TimeoutScale = {}, node = ""): string {
   const { units, addresses, stoppedAddresses: silent, agents, postfix } = targets;
   const jobs: Record<string, Job> = {
     addresses: { argv: showAddressesCommand },
@@ -124,7 +124,10 @@ export function buildInspectionScript(targets: InspectionTargets, scale: Timeout
     ...jobsFor(silent, "ping", (ip) => ({ argv: ["ping", addressFamilyFlag(ip), "-c", "1", "-W", "1", "--", ip] })),
     ...(postfix.length > 0 && { listeners: { argv: showListenersCommand } }),
     ...jobsFor(postfix, "folder", (instance) => ({ argv: findConfigFolderCommand(instance) })),
-    ...jobsFor(postfix, "setup", (instance) => ({ argv: pythonCommand("-"), stdin: postfixSetupScript(instance) })),
+    ...jobsFor(postfix, "setup", (instance) => ({
+      argv: pythonCommand("-"),
+      stdin: postfixSetupScript(instance, { node, scale }),
+    })),
     ...jobsFor(postfix, "settings", (instance) => ({
       argv: ["/bin/sh", "-c", showPostfixSettingsScript, "postconf", ...findConfigFolderCommand(instance)],
     })),

@@ -1,5 +1,7 @@
 /** Lint rules that compare the CIB with the state of the nodes: systemd units, IP addresses, agents and Postfix. */
 import { isIPv6 } from "node:net";
+import { printable } from "../../common/toolOutput";
+import { acceptsDifferences } from "../../marks/acceptedDifferences";
 import { isUnannounced, managedIpAddress } from "../../model/addresses";
 import type { Primitive } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
@@ -18,7 +20,7 @@ import { wrappedInstances, shortUnitName } from "../../model/unit";
 import { parsePrefix } from "../../model/values";
 import { findListeningProblems } from "../../postfix/hotStandby";
 import { formatPostfixCommand, postfixConfigFolder, postfixInstanceOfUnit } from "../../postfix/instance";
-import { describeSetupDifferences } from "../../postfix/sync";
+import { findSetupDifferences } from "../../postfix/setupDifferences";
 import {
   updateOperationCommand,
   defaultOperationTimeout,
@@ -330,10 +332,9 @@ function findVersionDifferences(evidence: LintEvidence): LintProblem[] {
   });
 }
 
-/**
- * Reports the Postfix instances whose configuration differs between the nodes, other than by declared `perNode` values.
- */
-function findPostfixDifferences({ cib, nodes, perNode }: LintEvidence): LintProblem[] {
+/** Reports the Postfix instances whose configuration differs between the nodes, unless the stack accepts that. */
+function findPostfixDifferences(evidence: LintEvidence): LintProblem[] {
+  const { cib, nodes, perNode, acceptingServices = [] } = evidence;
   const instances = [...nodes.values()].flatMap(({ postfix }) => [...postfix.keys()]);
   const servicesOf = indexBy([...cib.primitives.values()], ({ agent }) => {
     const instance = postfixInstanceOfUnit(/^systemd:(.+)$/.exec(agent)?.[1] ?? "");
@@ -344,14 +345,16 @@ function findPostfixDifferences({ cib, nodes, perNode }: LintEvidence): LintProb
       const instanceSnapshot = postfix.get(instance);
       return instanceSnapshot ? [[node, instanceSnapshot.setup] as const] : [];
     });
-    const lines = describeSetupDifferences(new Map(setups), perNode?.get(postfixConfigFolder(instance)));
     const [service] = servicesOf([instance]);
+    if (service && (acceptsDifferences(cib, service.id) || acceptingServices.includes(service.id))) return [];
+    const differences = findSetupDifferences(new Map(setups), { perNode: perNode?.get(postfixConfigFolder(instance)) });
+    const lines = differences.map(({ text }) => printable(evidence, text));
     return lines.length === 0
       ? []
       : {
           object: service?.id ?? "postfix",
           why: `Postfix's configuration differs between the nodes, so behavior may change after a failover: ${lines.join(". ")}.`,
-          otherwise: `Make the configurations identical manually, or declare the settings in "postfix".`,
+          otherwise: `Make the configurations identical manually, declare the settings in "postfix", or accept them with "verifySync: false".`,
         };
   });
 }

@@ -1,18 +1,13 @@
 /** What the handlers of files record outside of the state: the marks in the CIB, and the revisions on the nodes. */
 import { observeShared } from "../../cluster/cibReader";
-import {
-  findOldRevisions,
-  readRevisions,
-  revisionFolder,
-  revisionPath,
-  writeRevisionCommand,
-} from "../../cluster/nodes/fileRevisions";
+import { findOldRevisions, readRevisions, revisionPath, writeRevisionCommand } from "../../cluster/nodes/fileRevisions";
 import { errorMessage } from "../../common/errors";
 import { deleteFilesOnAllNodes } from "../../files/delete";
 import type { ClusterFileInspection, FilesNode } from "../../files/inspect";
 import { markOutdatedNodes, outdatedNodesOf } from "../../files/marks";
 import { runCensored } from "../../files/script";
 import { resourceIdOf, type FileSet } from "../../marks/outdated";
+import { revisionFolder } from "../../model/files";
 import { isClusterUnreachableError } from "../../preflight/preflight";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -21,6 +16,8 @@ export interface RecordedFiles {
   readonly fileSet: FileSet;
   /** The package's own files get no revision, and only a node that is down is marked for them. */
   readonly isFromUser: boolean;
+  /** For a Postfix configuration: the names of its `perNode` parameters. */
+  readonly perNode?: readonly string[];
 }
 
 /** Returns the nodes outside of `connection.hosts`. Files without a known reader may be meant for the listed nodes only. */
@@ -44,11 +41,11 @@ export async function readMarkedNodes(
 
 /** A node on which this fails keeps its earlier revision, for which `explain` and a refresh report it. */
 export async function writeRevisions(
-  { fileSet, isFromUser }: RecordedFiles,
+  { fileSet, isFromUser, perNode }: RecordedFiles,
   nodes: readonly FilesNode[],
 ): Promise<void> {
   if (!isFromUser) return;
-  const argv = writeRevisionCommand(fileSet, Date.now());
+  const argv = writeRevisionCommand(fileSet, Date.now(), perNode);
   await Promise.allSettled(nodes.map(({ target, node }) => runCensored(target, node, { files: [], argv })));
 }
 

@@ -34,11 +34,14 @@ import {
   postfixFilePaths,
   managedPostfixPaths,
   declaredPostfixFiles,
+  perNodeParameters,
   planPostfixFiles,
   type DeclaredPostfix,
 } from "../../postfix/desiredFiles";
 import { compareTablesCommand } from "../../postfix/maps";
 import { redirectParameters } from "../../postfix/tableRedirects";
+import { recordPartlyKnownFiles } from "./plannedPostfix";
+import { warnOfMissingPackages } from "./postfixNeeds";
 import { postfixTrial } from "./postfixTrial";
 import { expectServers, type ServerExpectation } from "../../postfix/trial/expectation";
 import type { PostfixConfigurationArgs, PostfixConfigurationOutputs } from "../../sdk/postfixConfiguration";
@@ -103,7 +106,14 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
     const expiry = inputs.tls && describeExpiry(normalizePem(inputs.tls.cert), Date.now());
     if (expiry) session.reporter.warnOnce(inputs.resourceId, `the certificate in tls.cert ${expiry}.`);
     await lookForServingRelay(session, inputs);
-    await lifecycle.preflight(request);
+    await Promise.all([
+      lifecycle.preflight(request),
+      warnOfMissingPackages(session, inputs.resourceId, instanceOfUnit(inputs.unit)),
+    ]);
+  },
+  async validate({ session, inputs }) {
+    recordPartlyKnownFiles(session, "postfixConfiguration", inputs);
+    return undefined;
   },
   async apply(request) {
     await lookForServingRelay(request.session, request.inputs);
@@ -171,6 +181,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     resource: resourceId,
     fileSet: { key: `postfixConfiguration-${resourceId}`, readers: readersOfFiles(service, [main]) },
     isFromUser: true,
+    perNode: perNodeParameters(postfix.main),
     active: address ?? service,
     look: {
       paths: managedPostfixPaths(postfix),

@@ -9,6 +9,7 @@ import { checkPlaceholders, command, fileMap, folderList, withPaddedModes } from
 import type { ClusterSession } from "../../session/clusterSession";
 import { isLauncher, packageOfLauncher, reprobedIds, withSource } from "../../postfix/agent/files";
 import { findInheritedLaunchers, removeFormerLibraries, reprobesOn } from "./agentFiles";
+import { recordPartlyKnownFiles } from "./plannedPostfix";
 import { isPackageFile } from "../../model/files";
 import { readersOfFiles } from "../../postfix/fileReaders";
 
@@ -38,6 +39,10 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
   normalize: (inputs) => ({ ...inputs, files: withPaddedModes(inputs.files) }),
   ...lifecycle,
   outsideCib: { ...lifecycle.outsideCib!, installedAgents: ({ activate }) => reprobedIds(activate) },
+  async validate({ session, inputs }) {
+    recordPartlyKnownFiles(session, "synchronizedFiles", inputs);
+    return undefined;
+  },
   async preflight(request) {
     // The rollout of the agents follows at once, makes the same checks, and ends before Postfix is touched.
     const isRolledOutNext =

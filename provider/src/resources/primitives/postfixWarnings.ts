@@ -1,18 +1,81 @@
-/** Warns about the set-up of a SystemdResource's Postfix on the nodes. An unreachable cluster is reported elsewhere. */
+/** Reports on the set-up of a SystemdResource's Postfix on the nodes. An unreachable cluster is reported elsewhere. */
 import { observeShared, type ClusterReader } from "../../cluster/cibReader";
+import { refusedChange } from "../../common/errors";
+import { indent } from "../../common/reporter";
+import { quoteOutput } from "../../common/toolOutput";
 import { defaultPostfixInstance } from "../../postfix/instance";
-import { warnOfPostfixDifferences } from "../../remotePostfix/configDifferences";
+import { findSetupDifferences, type SetupDifference } from "../../postfix/setupDifferences";
 import { warnOfExpiringCertificates } from "../../remotePostfix/delivery";
+import type { ClusterSession } from "../../session/clusterSession";
+import { readPlannedSetups } from "../files/plannedPostfix";
 import { postfixInstanceOfResource, type MailQueueState } from "./mailQueues";
 
 type Service = MailQueueState & { readonly verifySync?: boolean | undefined };
 
-/** If `verifySync` is set, warns about differences between the Postfix configurations of the nodes. */
-export async function warnIfNodesDiffer(session: ClusterReader, service: Service): Promise<void> {
-  if (service.verifySync !== true) return;
-  const instance = postfixInstanceOfResource(service) ?? defaultPostfixInstance;
-  const observation = await observeShared(session).catch(() => undefined);
-  if (observation) await warnOfPostfixDifferences(session, observation.status, service.resourceId, instance);
+/** Compares the nodes as they would be with the declared settings, and warns of what cannot be compared. */
+async function compareNodes(
+  session: ClusterSession,
+  resource: string,
+  instance: string,
+  reference?: string,
+): Promise<SetupDifference[]> {
+  const planned = await readPlannedSetups(session, instance);
+  if (!planned) {
+    session.reporter.warnOnce(
+      resource,
+      `the Postfix configuration of the nodes can be compared only in the update, because the declared settings are not known yet.`,
+    );
+    return [];
+  }
+  const { setups, unread, perNode } = planned;
+  const reasons = [...unread].map(([node, reason]) => `${node}: ${reason}`);
+  if (reasons.length > 0)
+    session.reporter.warnOnce(
+      resource,
+      `the Postfix configuration could not be compared on all nodes:\n${indent(reasons.join("\n"))}`,
+    );
+  return findSetupDifferences(setups, { reference, perNode });
+}
+
+const listDifferences = (session: ClusterSession, differences: readonly SetupDifference[]): string =>
+  quoteOutput(session, differences.map(({ text }) => text).join("\n"));
+
+/**
+ * Compares the online nodes with the one that serves today, as they would all be with the declared settings. A node that
+ * cannot be read causes only a warning.
+ *
+ * @throws PacemakerError (conflict) if another node would treat mail differently, unless `verifySync` is false.
+ */
+export async function assertSamePostfix(session: ClusterSession, service: Service, servingNode: string): Promise<void> {
+  const instance = postfixInstanceOfResource(service);
+  if (instance === undefined || service.verifySync === false || session.isShadow) return;
+  const all = await compareNodes(session, service.resourceId, instance, servingNode);
+  const differences = all.filter(({ nodes }) => nodes.length > 0);
+  if (differences.length === 0) return;
+  const others = [...new Set(differences.flatMap(({ nodes }) => nodes))].sort();
+  throw refusedChange(
+    `${service.resourceId}: ${others.join(", ")} would treat mail differently from ${servingNode}, which serves now, even with the declared ` +
+      `settings:\n${listDifferences(session, differences)}\n` +
+      `Declare these in the "postfix" input, which "pulumi-pacemaker adopt --postfix HOST" writes. ` +
+      `To accept the differences, set "verifySync: false".`,
+  );
+}
+
+/** Warns about differences between the nodes if `verifySync` is true. A new Postfix gets the warning unless it is false. */
+export async function warnIfNodesDiffer(session: ClusterSession, service: Service, isNew = false): Promise<void> {
+  const { resourceId } = service;
+  // A preview passes the state, and the program may have another value.
+  const { verifySync } = (session.program.declaredAs("systemdResource", resourceId) as Service | undefined) ?? service;
+  const instance = postfixInstanceOfResource(service);
+  const isDefault = isNew && instance !== undefined && !session.pulumi.previewWasShown();
+  if (!(verifySync ?? isDefault) || session.isShadow) return;
+  const differences = await compareNodes(session, resourceId, instance ?? defaultPostfixInstance).catch(() => []);
+  if (differences.length > 0)
+    session.reporter.warnOnce(
+      resourceId,
+      `the Postfix configuration differs between the nodes, so a failover would change its behavior:\n${listDifferences(session, differences)}\n` +
+        `Make it identical by hand, declare it with the "postfix" input, or accept it with "verifySync: false".`,
+    );
 }
 
 async function warnOfCertificates(session: ClusterReader, service: Service): Promise<void> {
@@ -23,6 +86,6 @@ async function warnOfCertificates(session: ClusterReader, service: Service): Pro
 }
 
 /** Warns about differences between the nodes, and certificates that expire. */
-export async function warnOfPostfixSetup(session: ClusterReader, service: Service): Promise<void> {
-  await Promise.all([warnIfNodesDiffer(session, service), warnOfCertificates(session, service)]);
+export async function warnOfPostfixSetup(session: ClusterSession, service: Service, isNew = false): Promise<void> {
+  await Promise.all([warnIfNodesDiffer(session, service, isNew), warnOfCertificates(session, service)]);
 }

@@ -88,6 +88,7 @@ import type { ClusterSession } from "../../session/clusterSession";
 import type { Applied, ChangeRequest } from "../../lifecycle/resourceType";
 import { withStartBlockers } from "../../operations/marks/startBlockers";
 import { systemdUnitTraits } from "../../manifest/traits";
+import { recordAcceptedDifferences, recordVerifySync } from "./acceptedDifferences";
 import { unitPaths } from "./agentPaths";
 import { warnIfNodesDiffer, warnOfPostfixSetup } from "./postfixWarnings";
 import { checkServiceTakeover, findServiceNode, withoutNode } from "./takeover";
@@ -165,7 +166,7 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
     await checkServiceTakeover(session, cib, inputs, units);
     // Otherwise `previewWarnings` looks at the nodes, with the inputs in the state.
     if (!previous || postfixInstanceOfResource(previous) !== postfixInstanceOfResource(inputs))
-      await warnOfPostfixSetup(session, inputs);
+      await warnOfPostfixSetup(session, inputs, !previous);
     else if (previous.verifySync !== true) await warnIfNodesDiffer(session, inputs);
     const wanted = toDeclaredPrimitive(inputs, units.unit, units.declared);
     const agent = cibWithoutReplaced.primitives.get(resourceId)?.agent ?? "";
@@ -285,6 +286,7 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
     await prepareRemoval(session, state, isBeingReplaced(session, state) || willReturn);
     await deleteDeclaredPrimitive(session, toDeclaredPrimitive(state, state.registeredUnit ?? state.unit), willReturn);
     await deleteCrashReport(session, crashReport);
+    await recordAcceptedDifferences(session, resourceId, false);
     // A rollback restores the unit as systemd ran it before the cluster took it over.
     const undoWarning = isRollback && (await session.journal.created.restoreUnit(resourceId));
     if (undoWarning) session.reporter.warn(resourceId, undoWarning);
@@ -465,6 +467,7 @@ async function registerUnit(
     return recordAppliedMember(session, cib, inputs);
   };
   const outcome = await withCrashReport(session, crashReport, change);
+  await recordVerifySync(session, inputs, previous, before.cib);
   const { existed, isStaged } = outcome.result;
   const pendingNodes = [...new Set([...units.pendingNodes, ...outcome.pendingNodes])];
   return {

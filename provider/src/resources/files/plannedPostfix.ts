@@ -1,0 +1,116 @@
+/** Reads the Postfix that each node would have once the program's declarations are applied. */
+import { observeShared } from "../../cluster/cibReader";
+import { holdsUnknown } from "../../lifecycle/schema";
+import { isProperties, type Properties } from "../../manifest/inputs";
+import { isPackageFile } from "../../model/files";
+import {
+  declaredPostfixFiles,
+  mainParametersForNode,
+  perNodeParameters,
+  type DeclaredPostfix,
+} from "../../postfix/desiredFiles";
+import { defaultPostfixInstance, postfixConfigFolder, postfixInstanceOfUnit } from "../../postfix/instance";
+import { joinServiceFields } from "../../postfix/masterCf";
+import type { PerNodeValues, PlannedSettings } from "../../postfix/sync";
+import { comparedNodes, readPostfixSetups, type NodeSetups } from "../../remotePostfix/configDifferences";
+import type { ClusterSession } from "../../session/clusterSession";
+
+export interface PlannedSetups extends NodeSetups {
+  /** Undefined if the program has no `PostfixConfiguration` for the instance. */
+  readonly perNode: PerNodeValues | undefined;
+}
+
+/** The checked inputs of a resource that writes files. In a preview, they may have unknown values. */
+interface FileDeclaration {
+  readonly type: string;
+  readonly inputs: Properties;
+}
+
+class PlannedPostfixState {
+  /** By type and id: the declarations that `session.program` lacks, because they have unknown values. */
+  readonly partlyKnown = new Map<string, FileDeclaration>();
+  /** By what was asked. A rollout of the declared settings does not change the answer. */
+  readonly reads = new Map<string, Promise<NodeSetups>>();
+}
+
+/** Records a resource that has unknown values. They will be the same on every node, so the rest can be compared. */
+export function recordPartlyKnownFiles(session: ClusterSession | undefined, type: string, inputs: Properties): void {
+  if (holdsUnknown(inputs))
+    session?.stateOf(PlannedPostfixState).partlyKnown.set(`${type} ${String(inputs.resourceId)}`, { type, inputs });
+}
+
+/** Returns what the resources that were checked so far declare, or undefined if it is not known what they will change. */
+function findDeclarations(
+  session: ClusterSession,
+  folder: string,
+): { configurations: DeclaredPostfix[]; files: Record<string, string> } | undefined {
+  const declarations: FileDeclaration[] = [
+    ...session.program.checkedResources().map(({ type, inputs }) => ({ type: type.name, inputs })),
+    ...session.stateOf(PlannedPostfixState).partlyKnown.values(),
+  ];
+  const inputsOf = (type: string): Properties[] =>
+    declarations.filter((one) => one.type === type).map(({ inputs }) => inputs);
+  const ofInstance = inputsOf("postfixConfiguration").filter(
+    ({ unit }) => postfixConfigFolder(postfixInstanceOfUnit(String(unit)) ?? defaultPostfixInstance) === folder,
+  );
+  const synchronized = inputsOf("synchronizedFiles").map(({ files }) => ({ files }));
+  const all = [...ofInstance, ...synchronized].map(
+    ({ main = {}, master = {}, maps = {}, files = {}, tls }: Properties) =>
+      ({ folder, main, master, maps, files, ...(tls !== undefined && { tls }) }) as DeclaredPostfix,
+  );
+  if (!all.every(hasKnownShape)) return undefined;
+  const files = all
+    .flatMap(({ tls, ...rest }) => declaredPostfixFiles({ ...rest, ...(tls && { tls: { key: "", cert: "" } }) }))
+    .filter(({ path }) => !isPackageFile(path))
+    .map(({ path, content = "" }) => [path, content] as const);
+  return { configurations: all.slice(0, ofInstance.length), files: Object.fromEntries(files) };
+}
+
+/** Whether the names of the parameters, services and files are known, and the text of a service or of main.cf itself. */
+function hasKnownShape({ main, master, maps, files }: DeclaredPostfix): boolean {
+  return (
+    [main, master, maps, files].every(isProperties) &&
+    !holdsUnknown(master) &&
+    !Object.values(main).some((value) => isProperties(value) && !isProperties((value as Properties).perNode)) &&
+    !Object.entries(files).some(([name, file]) => /(^|\/)(main|master)\.cf$/.test(name) && holdsUnknown(file))
+  );
+}
+
+/** A `perNode` value that lacks the node is left out. The configuration's own check refuses it. */
+function parametersFor({ main, ...declared }: DeclaredPostfix, node: string): PlannedSettings["main"] {
+  const lacking = perNodeParameters(main).filter((name) => !(node in (main[name] as { perNode: object }).perNode));
+  const known = Object.fromEntries(Object.entries(main).filter(([name]) => !lacking.includes(name)));
+  return mainParametersForNode("", { ...declared, main: known }, node);
+}
+
+/**
+ * Reads the online nodes, once for all callers in a run. Returns undefined if too little of the declared configuration
+ * is known yet.
+ *
+ * @throws PacemakerError if the cluster cannot be read.
+ */
+export async function readPlannedSetups(session: ClusterSession, instance: string): Promise<PlannedSetups | undefined> {
+  const folder = postfixConfigFolder(instance);
+  const nodes = comparedNodes((await observeShared(session)).status);
+  const declared = findDeclarations(session, folder);
+  if (!declared) return undefined;
+  const { configurations, files } = declared;
+  const master = Object.fromEntries(
+    configurations
+      .flatMap((one) => Object.entries(one.master))
+      .map(([key, fields]) => [key, fields && joinServiceFields(fields)]),
+  );
+  const plannedFor = (node: string): PlannedSettings => ({
+    main: Object.fromEntries(configurations.flatMap((one) => Object.entries(parametersFor(one, node)))),
+    master,
+    files,
+  });
+  const { reads } = session.stateOf(PlannedPostfixState);
+  const key = JSON.stringify([folder, nodes, files, master, nodes.map((node) => plannedFor(node).main)]);
+  if (!reads.has(key)) reads.set(key, readPostfixSetups(session, nodes, instance, plannedFor));
+  const names = configurations.flatMap(({ main }) => perNodeParameters(main));
+  const perNodeOf = (node: string): PlannedSettings["main"] =>
+    Object.fromEntries(Object.entries(plannedFor(node).main).filter(([name]) => names.includes(name)));
+  const perNode = configurations.length > 0 ? new Map(nodes.map((node) => [node, perNodeOf(node)])) : undefined;
+  return { ...(await reads.get(key)!), perNode };
+}
