@@ -24,8 +24,8 @@ export async function storeSecrets(
     );
   // Each command rewrites the stack's file, so they cannot run at once.
   for (const [key, value] of missing) {
-    // Pulumi removes one final line feed from its input, and then one carriage return.
-    const { problem } = await runPulumiCli(choice, ["config", "set", "--secret", key], 60, {}, `${value}\r\n`);
+    // Pulumi removes one final line feed from its input.
+    const { problem } = await runPulumiCli(choice, ["config", "set", "--secret", key], 60, {}, `${value}\n`);
     if (problem !== undefined)
       throw new UsageError(`the secret ${key} could not be stored, so the program was not written: ${problem}`);
   }

@@ -19,10 +19,10 @@ import { awkwardSetup, canary, postfixServers } from "./postfixServers";
 
 const [original, blank] = ["node-01", "node-02"];
 
-const program = `import * as pacemaker from "pulumi-pacemaker";
+const program = (trial: boolean): string => `import * as pacemaker from "pulumi-pacemaker";
 import { postfix } from "./postfix";
 
-new pacemaker.PostfixConfiguration("smtp", postfix);
+new pacemaker.PostfixConfiguration("smtp", { ...postfix, trial: ${trial} });
 `;
 
 /** Undoes what the servers change outside of /etc/postfix, which the lab's reset restores. */
@@ -61,13 +61,13 @@ for (const suite of bothSuites("bookworm"))
   test(`adopt --postfix (${suite})`, async (t) => {
     const lab = await bringUp(suite, 2);
     t.after(() => reset(lab));
-    const project = await makeProject(t, lab, { program, language: "typescript" });
+    const project = await makeProject(t, lab, { program: "", language: "typescript" });
     const { plain, secret } = configuredConnection(lab);
     await project.configure(plain, secret);
     const adopt = (...args: string[]) => oursIn(project, ["adopt", "--postfix", lab.hosts[0]!, ...args]);
     const read = (name: string): string => readFileSync(join(project.dir, name), "utf8");
 
-    for (const { title, setup, needs = "", probes, differences, listed } of postfixServers)
+    for (const { title, setup, needs = "", trial = false, probes, differences, listed } of postfixServers)
       await t.test(title, async (t) => {
         await reset(lab);
         await onEveryNode(lab, needs);
@@ -83,6 +83,7 @@ for (const suite of bothSuites("bookworm"))
         for (const pattern of listed) assert.match(stderr, pattern);
         for (const name of differences) assert.ok(stderr.includes(`\n- ${name}: It `), name);
 
+        project.writeProgram(program(trial));
         const up = succeeded(await project.up());
         for (const text of [
           stderr,

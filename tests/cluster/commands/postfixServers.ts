@@ -6,6 +6,8 @@ export interface PostfixServer {
   readonly setup: string;
   /** A script that provides on each node what `adopt` lists as needed. */
   readonly needs?: string;
+  /** Whether the rollout runs its trial, which takes most of its time. */
+  readonly trial?: boolean;
   /** Shell commands, each with what it prints. `lookup PARAMETER KEY` asks the tables of a parameter. */
   readonly probes: Readonly<Record<string, string>>;
   /** The parameters and services that differ from the original, because `adopt` lists them. */
@@ -35,6 +37,7 @@ const certificateOnSubmission = (name: string): string =>
 
 const smarthost: PostfixServer = {
   title: "a relay with a SASL smarthost, TLS and submission",
+  trial: true,
   setup: [
     file("/etc/letsencrypt/archive/mail/privkey1.pem", tls.key, "600"),
     file("/etc/letsencrypt/archive/mail/fullchain1.pem", tls.cert),
@@ -159,6 +162,7 @@ smtpd_recipent_limit = 10`,
 
 const senderRelay: PostfixServer = {
   title: "a relay that chooses its next hop by the sender, and rewrites addresses",
+  trial: true,
   setup: [
     table("relays", "@example.org [smtp.example.net]:587\nann@example.com [smtp.example.com]:587"),
     table("logins", `ann@example.com ann:${canary}`, "600"),
@@ -195,7 +199,7 @@ const senderRelay: PostfixServer = {
     "postmap -q news@localhost hash:/etc/postfix/bulk_generic": "news@example.org",
   },
   differences: [],
-  listed: [/^- libsasl2-modules: /m],
+  listed: [/^- libsasl2-modules: /m, /^- bulk\/unix: It is a secret in the stack/m],
 };
 
 const ldapTable = `server_host = ldap://127.0.0.1:3389\nbind_dn = cn=mail\nbind_pw = ${canary}\nsearch_base = o=example`;
@@ -240,14 +244,14 @@ partner unix - - y - - smtp
   ].join("\n"),
   probes: {
     "postmap -q 198.51.100.9 hash:/etc/postfix/clients": "FILTER scan:",
-    "cat /etc/postfix/ldap-senders.cf": ldapTable,
+    "cat /etc/postfix/ldap-senders.cf; echo end": `${ldapTable}\nend`,
     "cat $(postconf -Phx partner/unix/smtp_tls_policy_maps | sed s/mysql://)": sqlTable,
     "runuser -u nobody -- test -r $(postconf -Phx partner/unix/smtp_tls_policy_maps | sed s/mysql://) || echo no": "no",
   },
   differences: ["partner/unix", "sql"],
   listed: [
     /^- opendkim: It has the service opendkim/m,
-    /^- opendkim: \w+ names it as inet:127.0.0.1:8891/m,
+    /^- opendkim: It is inet:127.0.0.1:8891 in non_smtpd_milters, smtpd_milters\./m,
     /^- postfix-ldap: [^]*^- postfix-mysql: /m,
     /^- the file \/usr\/local\/bin\/adopted-filter: /m,
     /^- the user or group amavis: /m,

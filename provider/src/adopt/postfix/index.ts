@@ -3,6 +3,7 @@ import { carryFiles, type CarriedFile } from "./carriedFiles";
 import { describeMoves, planMoves, rewriteConfiguration, rewritePaths } from "./moves";
 import { readNamedFiles } from "./namedFiles";
 import { describeNeeds } from "./needs";
+import { note } from "./note";
 import { findSecretSettings } from "./secrets";
 import type { Server } from "./server";
 import { describeServers } from "./servers";
@@ -32,10 +33,12 @@ export async function adoptPostfix(server: Server): Promise<AdoptedPostfix> {
     configuration,
     files.map(({ path }) => path),
   );
+  const secretSettings = findSecretSettings(configuration);
+  const exposure = "It is a secret in the stack, but every user of a new node can read main.cf and master.cf.";
   return {
     ...declared,
     version: settings.defaults.get("mail_version") ?? "",
-    secretSettings: findSecretSettings(configuration),
+    secretSettings,
     files,
     notes: [
       ...describeServers(settings, named),
@@ -43,6 +46,7 @@ export async function adoptPostfix(server: Server): Promise<AdoptedPostfix> {
       ...carried.notes,
       ...describeMoves(carried.files, moves, settings, configuration),
       ...declared.notes,
+      ...[...secretSettings].map((name) => note("check", name, exposure)),
     ],
   };
 }

@@ -1,4 +1,5 @@
 /** Finds the milters, filters, databases and other servers that a Postfix configuration asks. */
+import { groupEntries } from "../../common/groups";
 import { parseMainCf } from "../../postfix/mainCf";
 import type { NamedFile } from "./namedFiles";
 import { note, type Note } from "./note";
@@ -16,14 +17,16 @@ interface AskedServer {
 /** Returns a note for each server. One that runs on the same machine is named with its systemd unit and its package. */
 export function describeServers(settings: ServerSettings, files: readonly NamedFile[]): Note[] {
   const asked = [...allScopes(settings).flatMap(serversInScope), ...files.flatMap(serversInFile)];
-  return asked.flatMap(({ endpoint, user }) => {
+  const users = groupEntries(asked.map(({ endpoint, user }): [string, string] => [endpoint, user]));
+  return [...users].flatMap(([endpoint, names]) => {
+    const user = [...new Set(names)].join(", ");
     const listener = settings.listeners.find((one) => listensAt(one, endpoint));
     const isOfMaster = settings.master.has(`${/^unix:(?:private|public)\/(.+)/.exec(endpoint)?.[1]}/unix`);
     if (isOfMaster || /^postfix(@|$)/.test(listener?.unit ?? "")) return [];
-    if (!listener) return [note("service", endpoint, `${user} names it, so each node must reach it.`)];
+    if (!listener) return [note("service", endpoint, `It is named in ${user}, so each node must reach it.`)];
     const { unit, package: name } = listener;
     return [
-      note("service", unit, `${user} names it as ${endpoint}. Its own configuration is not in the program.`),
+      note("service", unit, `It is ${endpoint} in ${user}. Its own configuration is not in the program.`),
       ...(name ? [note("package", name, `It has the service ${unit}.`)] : []),
     ];
   });
