@@ -4,6 +4,7 @@ The arguments are HOST PORT USER PASSWORD. Recipients in later.test are deferred
 """
 
 import base64
+import contextlib
 import re
 import socketserver
 import sys
@@ -18,9 +19,11 @@ class Session(socketserver.StreamRequestHandler):
     is_known = False
 
     def handle(self) -> None:
-        self.wfile.write(b"220 next.lab.example\r\n")
-        for line in self.rfile:
-            self.wfile.write(self.answer(line.strip()) + b"\r\n")
+        # Postfix does not wait for the answer to QUIT.
+        with contextlib.suppress(ConnectionError):
+            self.wfile.write(b"220 next.lab.example\r\n")
+            for line in self.rfile:
+                self.wfile.write(self.answer(line.strip()) + b"\r\n")
 
     def answer(self, line: bytes) -> bytes:
         if line.startswith(b"EHLO"):

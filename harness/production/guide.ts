@@ -40,7 +40,7 @@ export async function runOn(lab: Lab, host: string, script: string): Promise<str
 }
 
 /** Returns the sections of a page, each with its blocks of commands. */
-function sectionsOf(page: string): { heading: string; texts: string[] }[] {
+export function sectionsOf(page: string): { heading: string; texts: string[] }[] {
   return readFileSync(join(REPO, page), "utf8")
     .split(/^#+ /m)
     .map((section) => ({ heading: section.split("\n")[0]!, texts: section.match(/(^ {4}.*\n)+/gm) ?? [] }));

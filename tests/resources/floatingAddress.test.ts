@@ -152,6 +152,22 @@ test("refuses a known address while other inputs are unknown, or the Cluster is 
   assert.deepEqual(await check(unknownValue, {}), []);
 });
 
+test("an address that another machine has is refused, unless an operator has disabled the resource", async () => {
+  const outcome = async (prepare: string[], manifest = {}) => {
+    const { cluster, inputs } = setUp();
+    cluster.claimants["192.0.2.25"] = ["02:00:00:00:00:99"];
+    cluster.edit(...prepare);
+    const olds = prepare.length > 0 ? inputs("192.0.2.26") : {};
+    return reasons(await floatingIp.check(olds, inputs("192.0.2.25", { __manifest: manifest }))).join();
+  };
+  const existing = "resource create web_ip ocf:heartbeat:IPaddr2 ip=192.0.2.26";
+  const refused = /a machine outside the cluster has 192\.0\.2\.25: 02:00:00:00:00:99 answers.*Nothing was changed/;
+  assert.match(await outcome([]), refused);
+  assert.match(await outcome([existing]), refused);
+  assert.equal(await outcome([existing, "resource meta web_ip target-role=Stopped"]), "");
+  assert.equal(await outcome([], { ignoredFindings: '["address-elsewhere"]' }), "");
+});
+
 describe("a floating address is accepted", () => {
   test("if somebody has added it by hand, or if it is on another link or in another namespace", async () => {
     const { inputs } = setUp();
@@ -161,7 +177,10 @@ describe("a floating address is accepted", () => {
       inputs("192.0.2.254", { options: { network_namespace: "tenant" } }),
     ])
       assert.deepEqual(reasons(await floatingIp.check({}, given)), [], given.ip);
-    assert.match(stderr.text, /^(expected: web_ip: node-02 has \S+80 already\. The cluster takes it over there.*\n){4}$/);
+    assert.match(
+      stderr.text,
+      /^(expected: web_ip: node-02 has \S+80 already\. The cluster takes it over there.*\n){4}$/,
+    );
   });
 
   test("without a query if the cluster has it already, also while its resource is replaced", async () => {

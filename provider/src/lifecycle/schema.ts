@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import { z } from "zod";
 import type { Connection } from "../common/connection";
 import { disruptions } from "../model/disruption";
-import { movingMark, stagedMark } from "../model/markNames";
+import { movingMark, servingMark, stagedMark } from "../model/markNames";
 import { connectionSchema } from "../ssh/connectionSchema";
 import type { StandbyKind } from "../sdk/args";
 import { isPcsDuration, parseDuration } from "../model/duration";
@@ -295,6 +295,7 @@ function findAttributeProblem(
 export const metaAttributes = attributes({
   "target-role": `the operator controls whether a resource runs ("pcs resource disable", "pcs resource enable")`,
   [stagedMark]: `it is reserved for this package's own use`,
+  [servingMark]: `it is reserved for this package's own use`,
   [movingMark]: `it is reserved for this package's own use`,
 });
 

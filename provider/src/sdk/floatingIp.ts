@@ -26,6 +26,8 @@ export interface FloatingIpOutputs {
 /**
  * A floating IP address. Pacemaker keeps it on one node of the cluster (agent ocf:heartbeat:IPaddr2).
  *
+ * If a node has the address already, it is taken over there without a stop. If another machine has it, it is refused.
+ *
  * @example
  * new FloatingIp("web_ip", { ip: "192.0.2.80", cidrNetmask: 24, group: "web" });
  */

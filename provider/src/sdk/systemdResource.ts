@@ -80,7 +80,7 @@ export interface SystemdResourceOutputs {
  * The unit is stopped and disabled on every node of `connection.hosts`, because only Pacemaker may start it. For
  * nodes that `connection.hosts` does not name, a warning says that the unit was not disabled there. Deleting the
  * resource stops the service and leaves the unit disabled on every node. `systemctl enable --now UNIT` gives the
- * service back to a node.
+ * service back to a node. A unit that runs on the node which has an address of its new group already is not stopped there.
  *
  * @example
  * new SystemdResource("web_service", { unit: "nginx", group: "web" });

@@ -69,7 +69,7 @@ test(`an address that is in use (${suite})`, async (t) => {
     const asked = `ip neighbour flush all; ping -c1 -W1 ${ip} >/dev/null || :; ip neighbour show ${ip}`;
     assert.match(await sh(lab, "node-01", asked), /02:00:00:00:00:99/);
     succeeded(await project.up());
-    assert.doesNotMatch(await checkLine(lab), /^2 |another machine/);
+    assert.match(await checkLine(lab), /^0 /);
   });
 
   await t.test("the check is CRITICAL once another machine has the address too", async () => {

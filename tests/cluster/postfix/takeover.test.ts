@@ -129,7 +129,7 @@ test(`a running relay becomes a cold standby (${cold})`, async (t) => {
     succeeded(await project.pulumi(["cancel", "--yes", "--stack", "test"]));
     succeeded(await project.up());
     await assertTakenOver(project);
-    assert.match(await checkLine(lab), /^[01] /);
+    assert.match(await checkLine(lab), /^0 /);
   });
 
   await t.test("the next node relays too, and nothing on the old one would start Postfix again", async () => {
