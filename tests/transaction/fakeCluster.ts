@@ -238,6 +238,7 @@ export class FakeCluster {
       case "/usr/sbin/cibadmin":
         return words[0] === "--query" ? ok(this.cib()) : this.patch(stdin);
       case "/bin/sh":
+        if (stdin.includes("sudo -n -l")) return failed(1, "");
         if (stdin.includes('run("pulumi_pacemaker.network.claims"')) return ok(JSON.stringify(this.claimants));
         return words[2] === "network" ? ok(this.network(node)) : this.stage(stdin);
       case "/usr/bin/systemctl":

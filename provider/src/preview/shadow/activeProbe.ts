@@ -1,4 +1,6 @@
 /** Records in a copy of the CIB that a probe has found a resource running. */
+import { createHash } from "node:crypto";
+import { parseCib } from "../../model/cib";
 import { splitStatusSection } from "../../model/resourceHistory";
 import { child, children, descendants, parseXml, renderXml, type XmlElement } from "../../model/xml";
 
@@ -10,6 +12,14 @@ const element = (name: string, attributes: XmlElement["attributes"], ...inner: X
   attributes,
   children: inner,
 });
+
+/** Returns Pacemaker's digest of the options. It restarts a resource whose history has another one. */
+function digestOf(options: XmlElement["attributes"]): string {
+  const sorted = Object.entries(options).sort(([left], [right]) => (left < right ? -1 : 1));
+  return createHash("md5")
+    .update(` ${renderXml(element("parameters", Object.fromEntries(sorted)))}\n`)
+    .digest("hex");
+}
 
 /** Returns the CIB in which that probe is the node's only history of the primitive. */
 export function withActiveProbe(text: string, id: string, node: string): string {
@@ -28,6 +38,7 @@ export function withActiveProbe(text: string, id: string, node: string): string 
       "rc-code": "0",
       "op-status": "0",
       interval: "0",
+      "op-digest": digestOf(parseCib(text).primitives.get(id)!.options),
     }),
   );
   const states = children(child(cib, "status"), "node_state").map((state) => {

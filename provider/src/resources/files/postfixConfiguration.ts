@@ -105,7 +105,7 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
     const { session, inputs } = request;
     const expiry = inputs.tls && describeExpiry(normalizePem(inputs.tls.cert), Date.now());
     if (expiry) session.reporter.warnOnce(inputs.resourceId, `the certificate in tls.cert ${expiry}.`);
-    await lookForServingRelay(session, inputs);
+    if (inputs.service !== undefined) await lookForServingRelay(session, inputs);
     await Promise.all([
       lifecycle.preflight(request),
       warnOfMissingPackages(session, inputs.resourceId, instanceOfUnit(inputs.unit)),
@@ -116,7 +116,7 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
     return undefined;
   },
   async apply(request) {
-    await lookForServingRelay(request.session, request.inputs);
+    if (request.inputs.service !== undefined) await lookForServingRelay(request.session, request.inputs);
     return lifecycle.apply(request);
   },
   // The trial run of Postfix waits up to 20 s for the SMTP greeting, and ends after at most 50 s.

@@ -18,9 +18,8 @@ class ServingRelays {
 
 async function findServingRelay(
   session: ClusterSession,
-  { service, address }: Configuration,
+  { service = "", address }: Configuration,
 ): Promise<string | undefined> {
-  if (service === undefined) return undefined;
   const { cib } = await observeShared(session);
   if (cib.primitives.has(service)) return isLeftRunning(cib, service) ? servingNodeOf(cib, service) : undefined;
   if (address !== undefined) return findNodeWithAddressOf(session, [address]);
@@ -28,7 +27,7 @@ async function findServingRelay(
   return group === undefined ? undefined : findNodeOfNewGroup(session, group);
 }
 
-/** Runs before the files are planned. Files can be rolled out while the cluster does not answer. */
+/** Runs before the files of a `service` are planned. Files can be rolled out while the cluster does not answer. */
 export async function lookForServingRelay(session: ClusterSession, configuration: Configuration): Promise<void> {
   const node = await findServingRelay(session, configuration).catch((error: unknown) => {
     if (isClusterUnreachableError(error)) return undefined;
