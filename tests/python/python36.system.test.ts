@@ -241,9 +241,8 @@ describe("Postfix on Python 3.6", () => {
     node.stub(
       "postconf",
       `case " $* " in
-*" -M "* | *" -e "*) ;;
-*" -n "*) echo "relay_recipient_maps = hash:${map}" ;;
-*mail_version*) echo 3.5.8 ;;
+*" -M "* | *" -Px "* | *" -e "*) ;;
+*" -n "* | *" -x "*) printf '%s\\n' "relay_recipient_maps = texthash:${map}" "mail_version = 3.5.8" ;;
 *) echo ${node.root}/postfix ;;
 esac`,
     );
@@ -256,7 +255,7 @@ esac`,
     assert.equal(stderr, "");
     const { version, files } = JSON.parse(stdout);
     assert.equal(version, "3.5.8");
-    assert.match(files[map].sha256, /^e3b0c442/);
+    assert.match(files[map].source[0], /^e3b0c442/);
   });
 
   test("lint's inspection script returns the output of its commands", needsPython36, async (t) => {

@@ -124,8 +124,9 @@ describe("a preview", () => {
     assert.deepEqual(reads, []);
   });
 
-  test("that adds verifySync: true warns", async () => {
-    const { cluster, service } = withRelay();
+  test("that adds verifySync: true warns, also of a declared parameter", async () => {
+    const { cluster, service, declare } = withRelay();
+    declare({ main: { relayhost: "[other]" } });
     cluster.edit("resource create mail systemd:postfix");
     const before = { ...service, monitorInterval: "30s" };
     await systemdResource.check(before, { ...before, verifySync: true });

@@ -1,16 +1,51 @@
 /** Finds the nodes whose Postfix differs from that of the active node of a stack. */
 import type { NodeClient } from "../cluster/nodes/nodeSet";
+import { groupEntries } from "../common/groups";
 import { printable } from "../common/toolOutput";
 import { acceptsDifferences } from "../marks/acceptedDifferences";
 import { postfixConfigFolder } from "../postfix/instance";
-import { findSetupDifferences } from "../postfix/setupDifferences";
+import { findSetupDifferences, type SetupDifference } from "../postfix/setupDifferences";
 import { findPostfixStacks } from "../postfix/stacks";
 import type { DeclaredDifferences } from "../postfix/sync";
-import { comparedNodes, readPostfixSetups } from "../remotePostfix/configDifferences";
+import { comparedNodes, readPostfixSetups, type NodeSetups } from "../remotePostfix/configDifferences";
 import { stableNodesOf } from "../remotePostfix/intake";
 import { joinWithAnd } from "./causes/evidence";
 import { inlineRemedy, type Diagnostic } from "./diagnostic";
 import type { ClusterInspection } from "./inspectCluster";
+
+/** The result of the comparison for one stack. */
+export interface StackDifferences {
+  readonly service: string;
+  readonly active: string;
+  readonly differences: readonly SetupDifference[];
+  readonly unread: NodeSetups["unread"];
+}
+
+/**
+ * Compares the nodes for each requested stack that runs, and that does not accept differences.
+ *
+ * @param known what the stack's state accepts, if that has been read
+ * @param readDeclared reads it otherwise. That is slow, so it is called only if the nodes differ.
+ */
+export async function compareWithActiveNodes(
+  session: NodeClient,
+  { cib, status }: ClusterInspection,
+  requested: ReadonlySet<string>,
+  known: DeclaredDifferences | undefined,
+  readDeclared: () => Promise<DeclaredDifferences>,
+): Promise<StackDifferences[]> {
+  const nodes = comparedNodes(status);
+  const results = findPostfixStacks(cib).map(async ({ service: { id }, addresses, instance }) => {
+    const [active] = stableNodesOf(status, addresses[0]!.id);
+    if (!requested.has(id) || active === undefined || nodes.length < 2 || acceptsDifferences(cib, id)) return [];
+    const { setups, unread } = await readPostfixSetups(session, nodes, instance);
+    const declared = known ?? (findSetupDifferences(setups).length > 0 ? await readDeclared() : undefined);
+    if (declared?.acceptingServices.includes(id)) return [];
+    const perNode = declared?.perNode.get(postfixConfigFolder(instance));
+    return [{ service: id, active, unread, differences: findSetupDifferences(setups, { reference: active, perNode }) }];
+  });
+  return (await Promise.all(results)).flat();
+}
 
 const maxSubjectsShown = 5;
 
@@ -20,53 +55,35 @@ const remedy = inlineRemedy(
 );
 
 /**
- * Returns one remark for each such node. It has no values, because without the stack's state it is not known which of
- * them are secret.
+ * Returns one remark for the nodes that differ alike. It has no values, because without the stack's state it is not
+ * known which of them are secret.
  *
- * @param known what the stack's state accepts, if that has been read
- * @param readDeclared reads it otherwise. That is slow, so it is called only if the nodes differ.
+ * @param outdated the nodes that lack current files. That explains their differences, and has a remark of its own.
  */
-export async function findDifferingNodes(
+export function diagnoseDifferingNodes(
   session: NodeClient,
-  { cib, status }: ClusterInspection,
-  requested: ReadonlySet<string>,
-  known: DeclaredDifferences | undefined,
-  readDeclared: () => Promise<DeclaredDifferences>,
-): Promise<Diagnostic[]> {
-  const nodes = comparedNodes(status);
-  const lists = findPostfixStacks(cib).map(async ({ service: { id }, addresses, instance }): Promise<Diagnostic[]> => {
-    const [reference] = stableNodesOf(status, addresses[0]!.id);
-    if (!requested.has(id) || reference === undefined || nodes.length < 2 || acceptsDifferences(cib, id)) return [];
-    const { setups, unread } = await readPostfixSetups(session, nodes, instance);
-    const declared = known ?? (findSetupDifferences(setups).length > 0 ? await readDeclared() : undefined);
-    if (declared?.acceptingServices.includes(id)) return [];
-    const perNode = declared?.perNode.get(postfixConfigFolder(instance));
-    const differences = findSetupDifferences(setups, { reference, perNode });
-    return nodes.flatMap((node): Diagnostic[] => {
-      const reason = unread.get(node);
-      if (reason !== undefined)
-        return [{ code: "postfix-uncompared", subject: id, nodes: [node], text: describeUnread(node, reason) }];
-      const subjects = differences.filter((one) => one.nodes.includes(node)).map(({ subject }) => subject);
-      if (subjects.length === 0) return [];
-      const text = printable(
-        session,
-        `Postfix on ${node} differs from the active ${reference} in ${listSome(subjects)}`,
-      );
-      return [{ code: "postfix-differs", subject: id, nodes: [node, reference], text, remedy }];
-    });
-  });
-  return (await Promise.all(lists)).flat();
+  { service, active, differences, unread }: StackDifferences,
+  outdated: readonly string[],
+): Diagnostic[] {
+  const differing = outdated.includes(active) ? [] : [...new Set(differences.flatMap(({ nodes }) => nodes))].sort();
+  const subjectsOf = (node: string): string =>
+    listSome(differences.filter(({ nodes }) => nodes.includes(node)).map(({ subject }) => subject));
+  const nodesBySubjects = groupEntries(
+    differing.filter((node) => !outdated.includes(node)).map((node) => [subjectsOf(node), node]),
+  );
+  return [
+    ...[...nodesBySubjects].map(([subjects, nodes]): Diagnostic => {
+      const text = `Postfix on ${joinWithAnd(nodes)} differs from the active ${active} in ${subjects}`;
+      return { code: "postfix-differs", subject: service, nodes, text: printable(session, text), remedy };
+    }),
+    ...[...unread].map(([node, reason]): Diagnostic => {
+      const text = `Postfix on ${node} could not be compared with the other nodes: ${reason}`;
+      return { code: "postfix-uncompared", subject: service, nodes: [node], text };
+    }),
+  ];
 }
-
-const describeUnread = (node: string, reason: string): string =>
-  `Postfix on ${node} could not be compared with the other nodes: ${reason}`;
 
 function listSome(subjects: readonly string[]): string {
   const rest = subjects.length - maxSubjectsShown;
   return joinWithAnd([...subjects.slice(0, maxSubjectsShown), ...(rest > 0 ? [`${rest} more`] : [])]);
-}
-
-/** A node that lacks the current files differs for that reason, which has a remark and a remedy of its own. */
-export function withoutOutdatedNodes(differing: readonly Diagnostic[], outdated: readonly Diagnostic[]): Diagnostic[] {
-  return differing.filter(({ nodes = [] }) => !outdated.some(({ subject }) => nodes.includes(subject)));
 }

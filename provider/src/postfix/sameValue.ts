@@ -58,7 +58,8 @@ export function isSameParameter(name: string, a: PostfixSetup, b: PostfixSetup):
     const [one, other] = [valueOf(a), valueOf(b)];
     return one !== undefined && other !== undefined && areSame([one, a], [other, b]);
   };
-  const isUnread = (setup: PostfixSetup): boolean => name === "myorigin" && /^\//.test(setValueOf(setup, name) ?? "");
+  const isUnread = (setup: PostfixSetup): boolean =>
+    name === "myorigin" && (setValueOf(setup, name) ?? "").startsWith("/");
   return (
     setValueOf(a, name) === setValueOf(b, name) ||
     ((isUnread(a) || isUnread(b)) && a.main[name] === b.main[name]) ||

@@ -40,8 +40,9 @@ export interface SystemdResourceArgs extends MemberArgs, GateArgs, PlacementArgs
    */
   strandedMail?: pulumi.Input<"leave" | undefined>;
   /**
-   * Whether the preview and a refresh compare Postfix on all nodes and report each difference. Only for a unit of
-   * Postfix. Default false.
+   * Only for a unit of Postfix: when its parameters, services and tables are compared between the nodes. By default, a
+   * difference refuses the takeover of a running relay, and is a warning in the preview of a create, in
+   * `explain --check` and in `lint`. True: every preview and refresh warns too. False: all differences are accepted.
    */
   verifySync?: pulumi.Input<boolean | undefined>;
   /**

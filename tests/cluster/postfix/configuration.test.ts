@@ -16,7 +16,7 @@ import {
   watchArguments,
   type Outcome,
 } from "../../../harness/cluster";
-import { oursIn } from "../../../harness/commands/command";
+import { checkLine, oursIn } from "../../../harness/commands/command";
 import { startListener } from "./listener";
 import { everywhere, masters, otherNodes, program, reloadCounts, sh } from "../../../harness/postfix/stack";
 
@@ -280,6 +280,20 @@ test(`the Postfix configuration of a cold standby (${suite})`, async (t) => {
       /not as declared|differs between the nodes|could not (be checked|be compared|check)/,
     );
     assert.equal(await differences(), "", "a perNode value that is as declared is no difference");
+  });
+
+  await t.test("the check warns of a node whose parameters or tables differ, and not of perNode values", async (t) => {
+    assert.match(await checkLine(lab), /^0 .*with a standby/);
+    const aliases = "/etc/aliases /etc/aliases.db";
+    await sh(
+      lab,
+      passive,
+      `cp -p ${aliases} /run; cp /etc/postfix/abroad.db /etc/aliases.db; postconf -e smtpd_client_restrictions=reject`,
+    );
+    t.after(() => sh(lab, passive, "cp -p /run/aliases /run/aliases.db /etc; postconf -X smtpd_client_restrictions"));
+    const finding = `Postfix on ${passive} differs from the active ${active} in smtpd_client_restrictions and /etc/aliases:`;
+    assert.match(await checkLine(lab), new RegExp(`^1 PACEMAKER WARNING - ${finding}`));
+    assert.match(await checkLine(lab, "--user", "deploy"), new RegExp(finding));
   });
 
   await t.test("without the trial, the old files are restored if Postfix exits over its new master.cf", async () => {

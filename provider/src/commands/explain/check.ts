@@ -60,10 +60,11 @@ export async function judge(
     ...describeRemarks(explanation, "node-unclean", "unfenced-node", "fencing-failed", "network-fault"),
     ...explanation.smtp.flatMap(describeSmtpWarnings),
     ...describeRemarks(explanation, "mail-stalls", "mail-waits", "certificate-expiry", "unguarded-node"),
-    ...describeRemarks(explanation, "stray-host", "outdated-files", "refused-unit", "postfix-differs"),
+    ...describeRemarks(explanation, "stray-host", "outdated-files", "refused-unit"),
     ...describeStopped(inspection, guards),
     ...describeDoubts(explanation),
     ...(await findWeaknesses(services)),
+    ...describeRemarks(explanation, "postfix-differs"),
   ];
   if (weaknesses.length > 0) return checkResult("WARNING", weaknesses);
   const served =

@@ -22,7 +22,7 @@ import { exportClusterResources } from "../stackState";
 import { detectDrift, findMissingFiles } from "../status/drift";
 import { UsageError } from "../usage";
 import { diagnoseOutdatedNodes, readFileRevisions, type MissingFiles } from "../../diagnosis/outdatedNodes";
-import { findDifferingNodes, withoutOutdatedNodes } from "../../diagnosis/differingNodes";
+import { compareWithActiveNodes, diagnoseDifferingNodes } from "../../diagnosis/differingNodes";
 import type { DeclaredDifferences } from "../../postfix/sync";
 import { collectDeclaredDifferences, readDeclaredDifferences } from "../perNode";
 import { findStrayHosts } from "../../diagnosis/strayHosts";
@@ -159,7 +159,7 @@ async function collectExplanation(
       readFileRevisions(session, inspection),
       findStrayHosts(session, inspection),
       findRefusedUnits(session, inspection, requested),
-      findDifferingNodes(session, inspection, requested, compared?.declared, () =>
+      compareWithActiveNodes(session, inspection, requested, compared?.declared, () =>
         readDeclaredDifferences(stack, session),
       ),
     ]);
@@ -169,6 +169,7 @@ async function collectExplanation(
     connectFromHere(session, connect ? smtp : []),
   ]);
   const outdated = diagnoseOutdatedNodes(inspection.cib, requested, revisions, compared?.missingFiles);
+  const outdatedNodes = outdated.map(({ subject }) => subject);
   const nodeRemarks = [
     ...diagnoseNetwork(inspection, network),
     ...unconnected.map(diagnoseFailedConnection),
@@ -177,7 +178,7 @@ async function collectExplanation(
     ...strayHosts,
     ...refusedUnits,
     ...outdated,
-    ...withoutOutdatedNodes(differing, outdated),
+    ...differing.flatMap((one) => diagnoseDifferingNodes(session, one, outdatedNodes)),
     ...diagnoseReplicas(await readSpoolReplicas(session, inspection, queues)),
     ...diagnoseSpools(inspection.cib, queues),
   ];

@@ -1,4 +1,4 @@
-/** Reads the Postfix that each node would have once the program's declarations are applied. */
+/** Reads the nodes' Postfix for a comparison that takes the program's declarations into account. */
 import { observeShared } from "../../cluster/cibReader";
 import { holdsUnknown } from "../../lifecycle/schema";
 import { isProperties, type Properties } from "../../manifest/inputs";
@@ -84,8 +84,8 @@ function parametersFor({ main, ...declared }: DeclaredPostfix, node: string): Pl
 }
 
 /**
- * Reads the online nodes, once for all callers in a run. Returns undefined if too little of the declared configuration
- * is known yet.
+ * Reads the online nodes as they would be with the declared settings, once for all callers in a run. Returns undefined
+ * if too little of those settings is known yet.
  *
  * @throws PacemakerError if the cluster cannot be read.
  */
@@ -108,9 +108,26 @@ export async function readPlannedSetups(session: ClusterSession, instance: strin
   const { reads } = session.stateOf(PlannedPostfixState);
   const key = JSON.stringify([folder, nodes, files, master, nodes.map((node) => plannedFor(node).main)]);
   if (!reads.has(key)) reads.set(key, readPostfixSetups(session, nodes, instance, plannedFor));
-  const names = configurations.flatMap(({ main }) => perNodeParameters(main));
-  const perNodeOf = (node: string): PlannedSettings["main"] =>
-    Object.fromEntries(Object.entries(plannedFor(node).main).filter(([name]) => names.includes(name)));
-  const perNode = configurations.length > 0 ? new Map(nodes.map((node) => [node, perNodeOf(node)])) : undefined;
+  const perNode = configurations.length > 0 ? perNodeValues(configurations, nodes) : undefined;
   return { ...(await reads.get(key)!), perNode };
+}
+
+/**
+ * Reads the online nodes as they are now. An update does not restore a declared setting that was edited by hand, so the
+ * declarations only tell which parameters are `perNode`.
+ *
+ * @throws PacemakerError if the cluster cannot be read.
+ */
+export async function readPresentSetups(session: ClusterSession, instance: string): Promise<PlannedSetups> {
+  const nodes = comparedNodes((await observeShared(session)).status);
+  const { configurations = [] } = findDeclarations(session, postfixConfigFolder(instance)) ?? {};
+  return { ...(await readPostfixSetups(session, nodes, instance)), perNode: perNodeValues(configurations, nodes) };
+}
+
+function perNodeValues(configurations: readonly DeclaredPostfix[], nodes: readonly string[]): PerNodeValues {
+  const valuesOf = (node: string): [string, string | null][] =>
+    configurations.flatMap((one) =>
+      Object.entries(parametersFor(one, node)).filter(([name]) => perNodeParameters(one.main).includes(name)),
+    );
+  return new Map(nodes.map((node) => [node, Object.fromEntries(valuesOf(node))]));
 }

@@ -10,7 +10,7 @@ export async function warnOfMissingPackages(
   resource: string,
   instance: string,
 ): Promise<void> {
-  if (session.isShadow) return;
+  if (session.isShadow || session.pulumi.previewWasShown()) return;
   // The check of the files reports a cluster or a Postfix that cannot be read.
   const planned = await readPlannedSetups(session, instance).catch(() => undefined);
   const missing = [...(planned?.setups ?? [])].flatMap(([node, { needs }]) =>

@@ -7,19 +7,18 @@ import { defaultPostfixInstance } from "../../postfix/instance";
 import { findSetupDifferences, type SetupDifference } from "../../postfix/setupDifferences";
 import { warnOfExpiringCertificates } from "../../remotePostfix/delivery";
 import type { ClusterSession } from "../../session/clusterSession";
-import { readPlannedSetups } from "../files/plannedPostfix";
+import { readPlannedSetups, readPresentSetups, type PlannedSetups } from "../files/plannedPostfix";
 import { postfixInstanceOfResource, type MailQueueState } from "./mailQueues";
 
 type Service = MailQueueState & { readonly verifySync?: boolean | undefined };
 
-/** Compares the nodes as they would be with the declared settings, and warns of what cannot be compared. */
-async function compareNodes(
+/** Returns the differences, and warns of what cannot be compared. */
+function compareNodes(
   session: ClusterSession,
   resource: string,
-  instance: string,
+  planned: PlannedSetups | undefined,
   reference?: string,
-): Promise<SetupDifference[]> {
-  const planned = await readPlannedSetups(session, instance);
+): SetupDifference[] {
   if (!planned) {
     session.reporter.warnOnce(
       resource,
@@ -49,7 +48,7 @@ const listDifferences = (session: ClusterSession, differences: readonly SetupDif
 export async function assertSamePostfix(session: ClusterSession, service: Service, servingNode: string): Promise<void> {
   const instance = postfixInstanceOfResource(service);
   if (instance === undefined || service.verifySync === false || session.isShadow) return;
-  const all = await compareNodes(session, service.resourceId, instance, servingNode);
+  const all = compareNodes(session, service.resourceId, await readPlannedSetups(session, instance), servingNode);
   const differences = all.filter(({ nodes }) => nodes.length > 0);
   if (differences.length === 0) return;
   const others = [...new Set(differences.flatMap(({ nodes }) => nodes))].sort();
@@ -69,7 +68,11 @@ export async function warnIfNodesDiffer(session: ClusterSession, service: Servic
   const instance = postfixInstanceOfResource(service);
   const isDefault = isNew && instance !== undefined && !session.pulumi.previewWasShown();
   if (!(verifySync ?? isDefault) || session.isShadow) return;
-  const differences = await compareNodes(session, resourceId, instance ?? defaultPostfixInstance).catch(() => []);
+  const read = isNew ? readPlannedSetups : readPresentSetups;
+  const differences = await read(session, instance ?? defaultPostfixInstance).then(
+    (setups) => compareNodes(session, resourceId, setups),
+    () => [],
+  );
   if (differences.length > 0)
     session.reporter.warnOnce(
       resourceId,

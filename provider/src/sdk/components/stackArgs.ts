@@ -180,9 +180,9 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    */
   strandedMail?: pulumi.Input<"leave" | undefined>;
   /**
-   * Whether the preview and a refresh compare Postfix on all nodes and report each difference: main.cf, master.cf,
-   * the sources of maps, certificates and the version. It is for a Postfix that the program does not configure by
-   * `postfix`. Default false.
+   * When Postfix's parameters, services and tables are compared between the nodes. By default, a difference refuses the
+   * takeover of a running relay, and is a warning in the preview of a create, in `explain --check` and in `lint`. True:
+   * every preview and refresh warns too. False: all differences are accepted.
    */
   verifySync?: pulumi.Input<boolean | undefined>;
 }
