@@ -8,7 +8,7 @@ import { clients } from "./site";
  * A shared machine is a network namespace with its own port on the lab's bridge. Its servers use the files and the
  * systemd of the first node, so that no package is installed a third time.
  */
-export const sharedMachines = { "shared-1": "192.0.2.31", "shared-2": "192.0.2.32" };
+export const sharedMachines = { "shared-1": "192.0.2.246", "shared-2": "192.0.2.247" };
 
 const inLab = (lab: Lab, commands: readonly string[]): Promise<string> =>
   run(["ip", "-netns", lab.namespace, "-batch", "-"], { stdin: commands.join("\n") });
