@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import {
+  banner,
   configuration,
   epoch,
   failedWith,
@@ -116,7 +117,8 @@ test(`a running relay becomes a cold standby (${cold})`, async (t) => {
   });
 
   await unnoticed("a killed update leaves it running, and the next one takes it over", async () => {
-    declare({ postfix });
+    // A service that starts before Postfix in the group does not restart it either.
+    declare({ postfix, requires: ["opendkim"] });
     let cli = 0;
     const onOutput = (output: string) => {
       if (!/ResourceGroup smtp-stack creating/.test(output)) return;
@@ -145,8 +147,8 @@ const hot = oneSuite("trixie");
 
 test(`a running relay becomes a hot standby, and is taken over by the three parts (${hot})`, async (t) => {
   const { lab, unnoticed } = await startRelay(t, hot);
-  const parts = (inputs: object) => `
-    const address = new pacemaker.FloatingIp("smtp_ip", { connection, ip, cidrNetmask, group: "mail" });
+  const parts = (inputs: object, placement = "") => `
+    const address = new pacemaker.FloatingIp("smtp_ip", { connection, ip, cidrNetmask, group: "mail", ${placement} });
     const service = new pacemaker.SystemdResource("smtp_service", {
       connection, unit: "${hotUnits[hot]}", group: "mail", verifySync: false,
     });
@@ -174,6 +176,13 @@ test(`a running relay becomes a hot standby, and is taken over by the three part
 
   succeeded(await project.destroy());
   await sh(lab, relay, `ip address add ${lab.floatingAddress}/24 dev eth0; systemctl enable --now postfix`);
+  await t.test("a rollback brings the relay back from a preferred node on which the check fails", async () => {
+    project.writeProgram(parts({ rollback: true, verify: { banner: relay } }, `prefers: ["node-01"]`));
+    failedWith(await project.up(), "is Started on node-01", "rollback: mail");
+    succeeded(await project.destroy());
+    assert.match(await banner(lab), /node-02/);
+  });
+
   await unnoticed("the three parts stay without a declared stickiness, also after a failed update", async () => {
     project.writeProgram(parts(failing));
     failedWith(await project.up(), "The takeover has stopped nothing on node-02");
