@@ -73,8 +73,11 @@ test("tables and files are compared by what Postfix gets from them", needsRoot, 
         relay_domains=/etc/postfix/domains maillog_file=/var/log/postfix.log`);
   await other.sh(`cd /etc/postfix; printf '# Ours\\nb.example\\n  you:canary\\na.example\\tme:canary\\n' >passwords
     postmap passwords; rm transport`);
-  for (const { sh } of machines) await sh("postconf -e inet_interfaces=192.0.2.25; postconf -X mynetworks");
-  assert.deepEqual(await differences(machines), []);
+  // The address is on neither machine.
+  for (const change of ["-e inet_interfaces=192.0.2.25", "-X mynetworks"]) {
+    for (const { sh } of machines) await sh(`postconf ${change}`);
+    assert.deepEqual(await differences(machines), []);
+  }
 
   await one.sh(`cd /etc/postfix; mkdir /run/tools; echo inet_interfaces=loopback-only >/run/tools/main.cf
     echo a.example me:canary2 | postmap -c /run/tools -ir hash:passwords

@@ -18,6 +18,12 @@ from pulumi_pacemaker.postfix.packages import cyrus_users, find_needs
 from pulumi_pacemaker.postfix.planned import read_text, write_copy, write_lines
 
 SNAKEOIL = "/etc/ssl/certs/ssl-cert-snakeoil.pem"
+# Stands in for the value of mynetworks, which has to be overridden.
+NETWORKS = "@mynetworks@"
+
+
+def read_networks(source: str, *options: str) -> Dict[str, str]:
+    return assignments(postconf(source, "-n", *options, "-o", "inet_interfaces=loopback-only", "mynetworks"))
 
 
 def read_main(source: str) -> Dict[str, str]:
@@ -25,7 +31,7 @@ def read_main(source: str) -> Dict[str, str]:
     main = assignments(postconf(source, "-n", "-o", "mynetworks="))
     for name in ("mynetworks", "config_directory"):
         main.pop(name, None)
-    return {**main, **assignments(postconf(source, "-n", "-o", "inet_interfaces=loopback-only", "mynetworks"))}
+    return {**main, **read_networks(source)}
 
 
 def read_indirect(effective: Dict[str, str], declared: Dict[str, str]) -> Dict[str, str]:
@@ -65,11 +71,12 @@ def read_setup(request: Dict[str, Any], scratch: str) -> Dict[str, object]:
     quiet = ["maillog_file = /dev/null", "maillog_file_prefixes = /dev/null", f"queue_directory = {scratch}"]
     write_lines(f"{scratch}/main.cf", ["inet_interfaces = loopback-only", *quiet])
     main = read_main(source)
+    networks = read_networks(source, "-x").get("mynetworks", "")
 
     def read(*arguments: str) -> List[str]:
-        lines = postconf(source, *arguments, *([] if "mynetworks" in main else ["-o", "mynetworks="]))
+        lines = postconf(source, *arguments, "-o", f"mynetworks={NETWORKS}")
         # postconf expands $config_directory to the folder that it reads.
-        return [line.replace(source, folder) for line in lines]
+        return [line.replace(NETWORKS, networks).replace(source, folder) for line in lines]
 
     effective = assignments(read("-x"))
     master = {"/".join(line.split()[:2]): " ".join(line.split()) for line in read("-M")}
