@@ -162,7 +162,6 @@ smtpd_recipent_limit = 10`,
 
 const senderRelay: PostfixServer = {
   title: "a relay that chooses its next hop by the sender, and rewrites addresses",
-  trial: true,
   setup: [
     table("relays", "@example.org [smtp.example.net]:587\nann@example.com [smtp.example.com]:587"),
     table("logins", `ann@example.com ann:${canary}`, "600"),

@@ -4,8 +4,7 @@ import { existingAccounts, packagedTypes } from "./debian";
 import { lookAtFiles, type NamedFile } from "./namedFiles";
 import { note, type Note } from "./note";
 import { usesCyrusServer, withoutComments } from "./references";
-import { allScopes, isEnabledIn, type Scope } from "./scopes";
-import { withoutInlineTables } from "./secrets";
+import { allScopes, isEnabledIn, withoutInlineTables, type Scope } from "./scopes";
 import type { Configuration, Server } from "./server";
 
 export async function describeNeeds(

@@ -3,8 +3,7 @@ import { posix } from "node:path";
 import { parseMainCf } from "../../postfix/mainCf";
 import { findPaths, type TableUse } from "../../postfix/tableUses";
 import { formatOfTableType, formatOfUse, type TextFormat } from "../../postfix/textFormats";
-import { allScopes, findOwnParts, isEnabledIn, valueIn, type Scope } from "./scopes";
-import { withoutInlineTables } from "./secrets";
+import { allScopes, findOwnParts, isEnabledIn, valueIn, withoutInlineTables, type Scope } from "./scopes";
 import { configFolder, type Configuration } from "./server";
 
 /** `parameter` is the one through which Postfix comes to the file. */

@@ -59,10 +59,6 @@ export function findSecretSettings(configuration: Configuration): ReadonlySet<st
   ]);
 }
 
-/** Removes the entries of the tables that are written into a value, so that no part of them is taken for a name. */
-export const withoutInlineTables = (value: string): string =>
-  value.replace(/\b(static|inline|randmap):(\{(?:[^{}]|\{[^{}]*\})*\}|[^\s,]*)/g, "");
-
 /** Whether a file has credentials, or the server keeps it from its users. A certificate is public wherever it is. */
 export function isSecretFile(references: readonly Reference[], file: ReadFile, text: string): boolean {
   if (text.replace(/-----BEGIN CERTIFICATE-----[\w\s+/=]*-----END CERTIFICATE-----/g, "").trim() === "") return false;

@@ -3,8 +3,7 @@ import { groupEntries } from "../../common/groups";
 import { parseMainCf } from "../../postfix/mainCf";
 import type { NamedFile } from "./namedFiles";
 import { note, type Note } from "./note";
-import { allScopes, isEnabledIn, valueIn, wordsOf, type Scope } from "./scopes";
-import { withoutInlineTables } from "./secrets";
+import { allScopes, isEnabledIn, valueIn, withoutInlineTables, wordsOf, type Scope } from "./scopes";
 import type { Listener, ServerSettings } from "./server";
 
 interface AskedServer {
