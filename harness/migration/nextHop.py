@@ -1,6 +1,6 @@
 """A next hop that takes mail only after a login, and prints the Message-ID and the client of each message.
 
-The arguments are HOST PORT USER PASSWORD. Recipients in later.test are deferred while the last line on stdin is "defer".
+The arguments are HOST PORT USER PASSWORD. The domain later.test is deferred until a line on stdin says otherwise.
 """
 
 import base64
