@@ -18,7 +18,7 @@ addresses_in() {
     [ -f "$file" ] && [ -r "$file" ] || continue
     kind=$kind awk '
       { sub(/[#!].*/, "") }
-      tolower($0) ~ /gateway|nameserver|dns|route|via|server|peer|broadcast/ { next }
+      tolower($0) ~ /gateway|nameserver|dns|route|via|server/ { next }
       {
         count = split($0, words, /[^0-9A-Za-z.:]+/)
         for (i = 1; i <= count; i++)

@@ -15,7 +15,7 @@ import {
   type Project,
 } from "../../../harness/cluster";
 import { installPackage } from "../../../harness/cluster/packages";
-import { checkLine, oursIn } from "../../../harness/commands/command";
+import { checkLine } from "../../../harness/commands/command";
 import { underLoad } from "../../../harness/delivery/load";
 import { readmeInputs, recipient } from "../../../harness/delivery/stack";
 import { family } from "../../../harness/life/interrupt";
@@ -24,6 +24,7 @@ import { nextHopLogin, startNextHop } from "../../../harness/migration/nextHop";
 import { configureRelay, relayParameters, saslParameters, saslPasswords } from "../../../harness/migration/oldRelay";
 import { addressLeaves, addressNode, freshLabForChecks, program, sh } from "../../../harness/postfix/stack";
 import type { Lab, Suite } from "../../../lab";
+import { runPreviewCommand } from "../life/previewCommand";
 
 const relay = "node-02";
 
@@ -96,7 +97,7 @@ test(`a running relay becomes a cold standby (${cold})`, async (t) => {
     assert.match(output, /smtp_service: \S+ serves on node-02 already/);
     assert.doesNotMatch(output, /smtp_(ip|service):? (is new, and )?(starts|stops|moves|restarts)/);
     declare({ postfix, prefers: [{ node: "node-03", score: 1000 }] });
-    const { stdout, stderr } = await oursIn(project, ["preview"]);
+    const { stdout, stderr } = await runPreviewCommand(project, []);
     assert.match(stdout, /smtp_ip +created; moves from node-02 to node-03.*\n +it runs on node-02 already/, stderr);
   });
 
@@ -147,8 +148,8 @@ const hot = oneSuite("trixie");
 
 test(`a running relay becomes a hot standby, and is taken over by the three parts (${hot})`, async (t) => {
   const { lab, unnoticed } = await startRelay(t, hot);
-  const parts = (inputs: object, placement = "") => `
-    const address = new pacemaker.FloatingIp("smtp_ip", { connection, ip, cidrNetmask, group: "mail", ${placement} });
+  const parts = (inputs: object) => `
+    const address = new pacemaker.FloatingIp("smtp_ip", { connection, ip, cidrNetmask, group: "mail" });
     const service = new pacemaker.SystemdResource("smtp_service", {
       connection, unit: "${hotUnits[hot]}", group: "mail", verifySync: false,
     });
@@ -177,8 +178,8 @@ test(`a running relay becomes a hot standby, and is taken over by the three part
   succeeded(await project.destroy());
   await sh(lab, relay, `ip address add ${lab.floatingAddress}/24 dev eth0; systemctl enable --now postfix`);
   await t.test("a rollback brings the relay back from a preferred node on which the check fails", async () => {
-    project.writeProgram(parts({ rollback: true, verify: { banner: relay } }, `prefers: ["node-01"]`));
-    failedWith(await project.up(), "is Started on node-01", "rollback: mail");
+    project.writeProgram(program({ rollback: true, verify: { banner: relay }, prefers: ["node-01"] }));
+    failedWith(await project.up(), "is Started on node-01", "rollback: smtp-stack");
     succeeded(await project.destroy());
     assert.match(await banner(lab), /node-02/);
   });
