@@ -7,8 +7,9 @@ import ts from "typescript";
 const root = join(__dirname, "../..");
 const page = readFileSync(join(root, "docs/getting-started/adopting.md"), "utf8");
 
-/** The cells of the tables, without their heads. */
+/** The cells of the tables about the role, without their heads. */
 const rows = page
+  .slice(page.search(/^## From ha_cluster/m))
   .split("\n")
   .filter((line) => /^\| `/.test(line))
   .map((line) => line.slice(1, -1).split("|"));

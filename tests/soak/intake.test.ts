@@ -48,14 +48,14 @@ cyrus_sasl_config_path = /etc/postfix/sasl
 mynetworks = 127.0.0.0/8 [::1]/128
 relay_recipient_maps = proxy:pgsql:/etc/postfix/soak/relay.cf
 smtpd_milters = { inet:127.0.0.1:8891, default_action=accept }
-smtpd_recipient_restrictions = check_policy_service inet:127.0.0.1:10021, check_helo_access tcp:192.0.2.31:10048
+smtpd_recipient_restrictions = check_policy_service inet:127.0.0.1:10021, check_helo_access tcp:192.0.2.246:10048
 smtpd_tls_key_file = /etc/ssl/mail.key`,
   master: `smtp  inet  n - y - 1 postscreen
 smtpd pass  - - y - - smtpd
 ifmail unix - n n - - pipe user=ftn argv=/usr/lib/ifmail/ifmail
 rewrite unix - - y - - trivial-rewrite -o relocated_maps=regexp:/etc/postfix/moved`,
   tables: "hosts = unix:/var/run/postgresql",
-  resolver: "nameserver 192.0.2.31\n",
+  resolver: "nameserver 192.0.2.246\n",
   processes: ["master", "smtpd", "smtpd", "trivial-rewrite"],
   activeUnits: ["soak-milter-required", "soak-pgsql-node", "soak-table-node"],
 };
