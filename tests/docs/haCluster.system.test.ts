@@ -60,7 +60,8 @@ describe("docs/getting-started/adopting.md", () => {
 
   test("names inputs that there are", () => {
     const inputs = inputsOf();
-    const named = spans(page).filter((span) => /^[A-Z]\w+(\.\w+)?$/.test(span));
+    const prose = page.replaceAll(/^```[^]*?^```$/gm, "");
+    const named = spans(prose).filter((span) => /^[A-Z]\w+(\.\w+)?$/.test(span));
     assert.ok(named.length > 60, `${named.length}`);
     for (const span of named) {
       const [kind = "", input] = span.split(".");
