@@ -14,8 +14,8 @@ import { clusterRecipe, hookOption, type Recipe } from "./recipes";
 
 type Release = Suite | "testing";
 
-/** The timeout of a build. Half an hour is enough for a slow mirror. */
-const buildMs = 30 * 60_000;
+/** The timeout of a build. An hour is enough for a slow mirror, and for the kernel on a slow machine. */
+const buildMs = 60 * 60_000;
 
 /** The cache key of a base image. It covers the recipe, but not the versions of the packages. */
 export function recipeHash(suite: Release, recipe = clusterRecipe): string {
@@ -47,7 +47,7 @@ export async function ensureBase(
   const make = async () => {
     if (!existsSync(base)) {
       removeLeftovers(name);
-      log(`building the base of ${name}, which takes a minute and is cached`);
+      log(`building the base of ${name}, which takes ${recipe.duration ?? "a minute"} and is cached`);
       await build(suite, recipe, log, signal);
     }
     return base;

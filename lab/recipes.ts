@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { LabPlan, NodePlan } from "./plan";
 
 interface Hook {
-  readonly phase: "extract" | "essential" | "customize";
+  readonly phase: "essential" | "customize";
   readonly script: string;
   /** Plain words that follow the path of the new root. */
   readonly args?: readonly string[];
@@ -15,7 +15,9 @@ export interface Recipe {
   /** The start of the base's folder name. */
   readonly prefix: string;
   /** mmdebstrap's variant. Default "important". */
-  readonly variant?: "extract";
+  readonly variant?: "apt";
+  /** How long the build takes. Default "a minute". */
+  readonly duration?: string;
   readonly packages: readonly string[];
   readonly hooks: readonly Hook[];
 }
@@ -83,6 +85,7 @@ export const virtualRecipe: Recipe = {
     "kmod",
     "e2fsprogs",
     "dmsetup",
+    "nftables",
   ],
   hooks: [
     { phase: "essential", script: script("essential.sh") },
@@ -96,12 +99,15 @@ export const virtualRecipe: Recipe = {
   ],
 };
 
-/** The kernel of the virtual machines, and the C library that it is linked with. */
+const kernelBuildPackages = ["linux-source", "gcc", "libc6-dev", "make", "flex", "bison", "bc", "xz-utils"];
+
+/** The kernel of the virtual machines, and the C library that it is linked with. Debian's own build has no packet filter. */
 export const kernelRecipe: Recipe = {
   prefix: "kernel-",
-  variant: "extract",
-  packages: ["user-mode-linux"],
-  hooks: [{ phase: "extract", script: script("uml.sh") }],
+  variant: "apt",
+  duration: "about ten minutes",
+  packages: kernelBuildPackages,
+  hooks: [{ phase: "customize", script: script("kernel.sh"), args: kernelBuildPackages }],
 };
 
 export function recipeOf({ stage }: Pick<LabPlan, "stage">, node?: NodePlan): Recipe {

@@ -1,4 +1,4 @@
-/** The kernel of the virtual machines: Debian's User-mode Linux, unpacked together with its own C library. */
+/** The kernel of the virtual machines: User-mode Linux, built from Debian's source in a root with its C library. */
 
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
