@@ -121,6 +121,24 @@ function check({ id = "smtp_check", options = {}, meta = {}, monitor = ["5s", "1
   };
 }
 
+/** Gives the objects what `waitForFencing: false` adds, and the check its test of the network. */
+function withoutWait({ resources, constraints }: typeof cold) {
+  const pair = (id: string) => `<nvpair id="${id}-requires" name="requires" value="quorum"/>`;
+  const marked = resources.replace(
+    /<primitive id="(smtp_(?:ip|service|grace|opendkim))"[^]*?<\/primitive>/g,
+    (text, id: string) =>
+      text.includes("</meta_attributes>")
+        ? text.replace("</meta_attributes>", `${pair(id)}$&`)
+        : text.replace("</primitive>", `<meta_attributes id="${id}-early">${pair(id)}</meta_attributes>$&`),
+  );
+  const level = `<instance_attributes id="l"><nvpair id="l-1" name="OCF_CHECK_LEVEL" value="1"/></instance_attributes>`;
+  return {
+    resources: marked.replace(/(<op id="smtp_check-m"[^>]*)\/>/, `$1>${level}</op>`),
+    constraints,
+    marks: `<cluster_property_set id="pulumi-cluster-marks"><nvpair id="pulumi-no-wait-smtp_ip" name="load-threshold" value="10000%"/></cluster_property_set>`,
+  };
+}
+
 const preference = (withResource: string, score = 999999) => ({
   resources: "",
   constraints: `<rsc_colocation id="colocation-smtp_check" rsc="smtp_check-clone" with-rsc="${withResource}" score="${score}"/>`,
@@ -162,6 +180,7 @@ const cases: Record<
   {
     resources: string;
     constraints?: string;
+    marks?: string;
     /** Undefined: it is none. */
     args: Partial<SmtpStackArgs> | undefined;
   }
@@ -294,6 +313,19 @@ const cases: Record<
     ...joined(hot, grace("smtp_ip", "25,587")),
     args: { standby: "hot", listeningPorts: [25, 587], gracePeriod: "10s" },
   },
+  "a cold stack that does not wait for the fencing": {
+    ...withoutWait(joined(check(), cold, preference("smtp_service"), grace("smtp_service"))),
+    args: { healthCheck: { network: true }, gracePeriod: "10s", waitForFencing: false },
+  },
+  "a hot standby with a milter that does not wait for the fencing": {
+    ...withoutWait(joined(check(), hotRequiring({ opendkim: hotMeta }), preference("smtp_ip"))),
+    args: {
+      standby: "hot",
+      healthCheck: { network: true },
+      requires: [{ unit: "opendkim", reportCrashes: false }],
+      waitForFencing: false,
+    },
+  },
   "with a gracePeriod that lacks its constraints": {
     ...joined(cold, { ...grace("smtp_service"), constraints: "" }),
     args: {},
@@ -374,9 +406,9 @@ before(() =>
   }),
 );
 
-for (const [what, { resources, constraints, args }] of Object.entries(cases))
+for (const [what, { resources, constraints, marks = "", args }] of Object.entries(cases))
   test(what, async () => {
-    const cib = parseCib(cibWith(resources, { constraints: constraints ?? "" }));
+    const cib = parseCib(cibWith(resources, { constraints: constraints ?? "" }).replace("</crm_config>", `${marks}$&`));
     const declarations = adoptCib(cib, new Map()).sections.flatMap((section) => section.declarations);
     const stack = buildStatements(declarations).find(({ className }) => className === "SmtpStack");
     if (args === undefined) return assert.equal(stack, undefined);

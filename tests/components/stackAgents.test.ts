@@ -11,6 +11,9 @@ const cases: [object, RegExp][] = [
   [{ gracePeriod: "0s" }, /gracePeriod is "0s"/],
   [{ gracePeriod: "1500ms" }, /gracePeriod is "1500ms"/],
   [{ gracePeriod: "3min" }, /gracePeriod is "3min"/],
+  [{ waitForFencing: "no" }, /waitForFencing must be true or false/],
+  [{ waitForFencing: false, spool: { replicate: "/dev/vdb" } }, /a stack with a spool must wait for the fencing/],
+  [{ waitForFencing: false, healthCheck: {} }, /needs "healthCheck: { network: true }"/],
   [{ autoDrain: "yes" }, /autoDrain must be true or false/],
   [{ autoDrain: Promise.resolve(true) }, /cannot be an Output/],
   [

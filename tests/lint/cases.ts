@@ -1,11 +1,7 @@
 /** For each rule: clusters in which it finds something, with what that is about, and what ends it; and some that only look like it. */
-import { address, device, meta, postfix, primitive, unit, type Given } from "./given";
+import { address, device, meta, postfix, primitive, unit, type Case, type Given } from "./given";
+import { fencingCases } from "./fencingCases";
 import { described } from "../fencing/devices";
-
-export interface Case {
-  readonly has: readonly (readonly [object: string, command: string | undefined, given: Given])[];
-  readonly hasNot: readonly Given[];
-}
 
 const web = (values?: Record<string, string>): string => primitive("web", "systemd:nginx", values ? { values } : {});
 const clone = (id: string, content: string, values = {}): string =>
@@ -825,6 +821,7 @@ export const cases: Readonly<Record<string, Case>> = {
       { resources: `<group id="g">${mail}${spool("/var/mail")}</group>`, properties: unfenced },
     ],
   },
+  ...fencingCases,
   "unlimited-stop": {
     has: [
       [

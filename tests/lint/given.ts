@@ -13,6 +13,8 @@ import { cibWith } from "../model/fixtures";
 
 export interface Given {
   readonly properties?: Readonly<Record<string, string>>;
+  /** The pairs in the set of our marks. */
+  readonly marks?: string;
   readonly resources?: string;
   readonly constraints?: string;
   /** Sections beside these, such as rsc_defaults. */
@@ -29,6 +31,11 @@ export interface Given {
   readonly deviceTrials?: LintEvidence["deviceTrials"];
   /** How many nodes. Default: 3. */
   readonly count?: number;
+}
+
+export interface Case {
+  readonly has: readonly (readonly [object: string, command: string | undefined, given: Given])[];
+  readonly hasNot: readonly Given[];
 }
 
 const pairs = (id: string, values: Readonly<Record<string, string>> = {}): string =>
@@ -70,12 +77,14 @@ export const device = (options: Record<string, string> = {}): string =>
 
 export function evidence(given: Given): LintEvidence {
   const { active = {}, nodes = {}, count = 3, quorumFlags, nodesWithoutDeviceVote } = given;
-  const names = ["node-01", "node-02", "node-03"].slice(0, count);
+  const names = Array.from({ length: count }, (_, index) => `node-0${index + 1}`);
   const properties = { "stonith-enabled": "true", ...given.properties };
   const text = cibWith(given.resources ?? device(), { constraints: given.constraints ?? "", tags: given.more ?? "" })
     .replace(
       /<cluster_property_set[^]*<\/cluster_property_set>/,
-      () => `<cluster_property_set id="cib-bootstrap-options">${pairs("option", properties)}</cluster_property_set>`,
+      () =>
+        `<cluster_property_set id="cib-bootstrap-options">${pairs("option", properties)}</cluster_property_set>` +
+        (given.marks ? `<cluster_property_set id="pulumi-cluster-marks">${given.marks}</cluster_property_set>` : ""),
     )
     .replace(
       /<nodes>[^]*<\/nodes>/,

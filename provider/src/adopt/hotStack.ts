@@ -1,6 +1,8 @@
 /** Recognizes a hot-standby SmtpStack in a CIB: a Postfix clone, and a floating IP that constraints tie to it. */
 import { isDeepStrictEqual } from "node:util";
+import { isMarkedAddress } from "../marks/earlyTakeover";
 import type { Cib, Primitive } from "../model/cib";
+import { quorumOnly } from "../model/earlyTakeover";
 import { indexById } from "../model/lookup";
 import {
   desiredRequirementConstraints,
@@ -19,7 +21,7 @@ import { withInputs, type ConvertedObject } from "./declaration";
 import { fitDeclaration } from "./fit";
 import type { AgentActions } from "./operations";
 import { describeUndeclaredParts } from "./parts";
-import { asAddressOrService, convertPrimitive, withoutOperatorMeta } from "./resources";
+import { asAddressOrService, convertPrimitive, metaOfMember, withoutOperatorMeta } from "./resources";
 import { toTypedValues } from "../model/typedValues";
 
 /** Objects of the CIB that a stack declares together, instead of one by one. */
@@ -49,13 +51,14 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjec
     const address = cib.primitives.get(`${name}_ip`);
     if (name === undefined || !service || !address?.isAlone) return [];
     const bindings = desiredStandbyConstraints([address.id], clone);
-    const stackMeta = toTypedValues(withoutOperatorMeta(address).declarable);
+    const stackMeta = metaOfMember(cib, address, toTypedValues(withoutOperatorMeta(address).declarable));
+    const serviceMeta = { ...hotStandbyMeta, ...(isMarkedAddress(cib, address.id) && quorumOnly) };
     const matchesSmtpStack =
       clone === hotStandbyCloneId(content) &&
       isDeepStrictEqual(toTypedValues(meta), { interleave: true, ...stackMeta }) &&
       service.agent.startsWith("systemd:postfix") &&
-      isDeepStrictEqual(toTypedValues(service.meta), hotStandbyMeta) &&
-      isDeepStrictEqual(toTypedValues(address.meta), stackMeta) &&
+      isDeepStrictEqual(toTypedValues(service.meta), serviceMeta) &&
+      isDeepStrictEqual(metaOfMember(cib, address, toTypedValues(address.meta)), stackMeta) &&
       bindings.every(isInCib);
     const [addressCandidate, serviceCandidate] = [address, service].map((primitive) =>
       asMember(cib, primitive, agentActions),
@@ -79,7 +82,7 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjec
     const networkBindings = desiredNetworkConstraints({ members, requires, networkMembers });
     if (!networkBindings.every(isInCib) || !moving.every((id) => cib.primitives.get(id)!.isAlone)) return [];
     const constraints = [...bindings, ...networkBindings, ...desiredRequirementConstraints(requires, content)];
-    const hotInputs = { meta: hotStandbyMeta, addresses: [addressCandidate.inputs.ip], standby };
+    const hotInputs = { meta: serviceMeta, addresses: [addressCandidate.inputs.ip], standby };
     return [
       {
         ids: [...members, clone, ...requires.map(hotStandbyCloneId), ...constraints.map(({ id }) => id)],

@@ -1,4 +1,5 @@
 /** Converts the systemd services that start directly before Postfix to the `requires` input of an SmtpStack. */
+import { quorumOnly } from "../model/earlyTakeover";
 import { requiredServiceSuffix } from "../model/requiredServiceId";
 import { hotStandbyMeta } from "../postfix/hotStandby";
 import { defaultMonitorInterval } from "../resources/commonSchema";
@@ -21,7 +22,11 @@ export function trailingServices(members: readonly (Declaration | undefined)[]):
 export function toRequiresEntry({ id, inputs }: Declaration, name: string, stack: Inputs): string | Inputs {
   const unit = String(inputs.unit);
   const { monitorInterval = defaultMonitorInterval, timeouts, meta = {}, reportCrashes = false } = inputs;
-  const ownMeta = differingFrom(stack.standby === "hot" ? hotStandbyMeta : {}, meta as Inputs);
+  const defaultMeta = {
+    ...(stack.standby === "hot" && hotStandbyMeta),
+    ...(stack.waitForFencing === false && quorumOnly),
+  };
+  const ownMeta = differingFrom(defaultMeta, meta as Inputs);
   const defaults = {
     everyNode: false,
     resourceId: name + requiredServiceSuffix(unit),

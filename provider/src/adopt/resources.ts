@@ -1,4 +1,6 @@
 /** Converts the primitives, groups and clones in a CIB to declarations. */
+import { isMarkedAddress } from "../marks/earlyTakeover";
+import { detectsDuplicate, quorumOnly } from "../model/earlyTakeover";
 import type { Cib, Clone, Group, Primitive } from "../model/cib";
 import { configurationOf } from "../model/settings";
 import { parseBoolean, parsePrefix } from "../model/values";
@@ -68,7 +70,7 @@ export function convertPrimitive(cib: Cib, primitive: Primitive, agentActions: A
       ? [
           {
             kind: specialized.kind,
-            inputs: { ...specialized.inputs, ...common },
+            inputs: { ...specialized.inputs, ...common, meta: metaOfMember(cib, primitive, common.meta) },
             left: [
               ...left,
               ...specialized.left,
@@ -118,8 +120,23 @@ export function asAddressOrService(
   return {
     kind: "floatingIp",
     ...timing,
-    inputs: { ip, cidrNetmask, nic, options: toTypedValues(otherOptions), ...timing.inputs },
+    inputs: {
+      ip,
+      cidrNetmask,
+      nic,
+      options: toTypedValues(otherOptions),
+      waitForFencing: isEarlyAddress(cib, primitive) ? false : undefined,
+      ...timing.inputs,
+    },
   };
+}
+
+const isEarlyAddress = (cib: Cib, { id, meta, options }: Primitive): boolean =>
+  isMarkedAddress(cib, id) && (meta.requires === quorumOnly.requires || detectsDuplicate(options));
+
+/** Returns the meta attributes of a FloatingIp or a SystemdResource, without the one that `waitForFencing` stands for. */
+export function metaOfMember(cib: Cib, primitive: Primitive, meta: Inputs): Inputs {
+  return isEarlyAddress(cib, primitive) && !detectsDuplicate(primitive.options) ? omit(meta, "requires") : meta;
 }
 
 /**

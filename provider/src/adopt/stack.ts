@@ -1,5 +1,6 @@
 /** Recognizes groups of a floating IP and Postfix that can be declared as an SmtpStack. */
 import { isDeepStrictEqual } from "node:util";
+import { quorumOnly } from "../model/earlyTakeover";
 import { indexBy, indexById, type Lookup } from "../model/lookup";
 import { networkAgents } from "../model/networkMembers";
 import { networkMembersIn, stackAgentId } from "../model/stackAgents";
@@ -107,8 +108,9 @@ function findStackCandidates(declarations: readonly Declaration[]): (Pick<
     const required = trailingServices(members.slice(network.length, members.indexOf(service)));
     const ownIds = [address, service, ...required].map(({ id }) => id);
     const furtherMembers = (group.inputs.members as string[]).filter((id) => !ownIds.includes(id));
+    const waitForFencing = address.inputs.waitForFencing !== false;
     const agents = asStackAgents(
-      { address: address.id, service: service.id, isHot, furtherMembers, network },
+      { address: address.id, service: service.id, isHot, furtherMembers, network, waitForFencing },
       lookUpById,
     );
     return [{ address, service, group, required, check, agents, network }];
@@ -169,6 +171,7 @@ function toSmtpStackInputs(
     nic,
     monitorInterval: addressInterval,
     meta: addressMeta,
+    waitForFencing,
     ...otherAddressInputs
   } = address.inputs;
   const { unit, followWrapper, monitorInterval, timeouts, ...otherServiceInputs } = service.inputs;
@@ -190,14 +193,19 @@ function toSmtpStackInputs(
   // An SmtpStack copies `meta` to its FloatingIp only if `standby` is set, so a group with that copy needs "cold".
   const declaredStandby = standby ?? (addressMeta === undefined ? undefined : "cold");
   const serviceIndex = members.indexOf(service.id);
+  const isEarly = waitForFencing === false;
+  const serviceMeta = { ...(standby !== undefined && hotStandbyMeta), ...(isEarly && quorumOnly) };
   const isExpressible =
+    (!isEarly ||
+      (check?.inputs.network === true && required.every(({ inputs }) => "requires" in Object(inputs.meta)))) &&
     cidrNetmask !== undefined &&
     isDeepStrictEqual(otherAddressInputs, common) &&
     isDeepStrictEqual(addressMeta, declaredStandby && meta) &&
     isDeepStrictEqual(otherServiceInputs, {
       ...common,
       ...(check ? { reportCrashes: true } : {}),
-      ...(standby === undefined ? {} : { standby, meta: hotStandbyMeta, addresses: [ip] }),
+      ...(standby === undefined ? {} : { standby, addresses: [ip] }),
+      ...(Object.keys(serviceMeta).length > 0 && { meta: serviceMeta }),
     }) &&
     listeningPorts !== undefined &&
     everyNode.every((id, index) => required[index]?.id === id) &&
@@ -228,6 +236,7 @@ function toSmtpStackInputs(
       listeningPorts: isDeepStrictEqual(listeningPorts, defaultPorts) ? undefined : listeningPorts,
       members: extraMembers.length > 0 ? extraMembers : undefined,
       healthCheck: check?.inputs,
+      waitForFencing,
     }).filter(([, value]) => value !== undefined),
   );
 }

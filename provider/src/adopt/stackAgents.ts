@@ -28,6 +28,7 @@ export interface AgentsOwner {
   readonly address: string;
   readonly service: string;
   readonly isHot: boolean;
+  readonly waitForFencing: boolean;
   /** The ids in the stack's input `members`. */
   readonly furtherMembers: readonly string[];
   /** Those among them that start next to the address. */
@@ -60,7 +61,7 @@ function cloned(id: string, inputs: StackAgentInputs): Record<string, object> {
 }
 
 function graceObjects(
-  { address, service, isHot, furtherMembers }: AgentsOwner,
+  { address, service, isHot, furtherMembers, waitForFencing }: AgentsOwner,
   seconds: number,
   ports: readonly number[],
 ): Record<string, object> {
@@ -70,7 +71,7 @@ function graceObjects(
   const parts = { grace: id, noreset: hotStandbyCloneId(noreset), address, last: isHot ? address : service };
   const constraints = graceConstraints(parts, [address, ...furtherMembers.toSorted()]);
   return {
-    [id]: graceInputs(service, { seconds, ports }),
+    [id]: graceInputs(service, { seconds, ports, waitForFencing }),
     ...cloned(noreset, noresetInputs(service, { seconds, ports })),
     [ids.colocation]: constraints.colocation,
     [ids.order]: constraints.order,

@@ -5,6 +5,7 @@
 import { afterPostfixRules } from "./rules/afterPostfix";
 import { clusterRules } from "./rules/cluster";
 import { constraintRules } from "./rules/constraints";
+import { earlyTakeoverRules } from "./rules/earlyTakeover";
 import type { LintEvidence, LintProblem, LintRule } from "./evidence";
 import { healthCheckRules } from "./rules/healthCheck";
 import { nodeRules } from "./rules/nodes";
@@ -12,6 +13,7 @@ import { resourceRules } from "./rules/resources";
 import { spoolRules } from "./rules/spool";
 import { unitStarterRules } from "./rules/unitStarters";
 import { unlimitedStopRules } from "./rules/unlimitedStop";
+import { watchdogFallbackRules } from "./rules/watchdogFallback";
 import { fencingDeviceRules } from "./rules/fencingDevices";
 
 type Rules = Readonly<Record<string, LintRule>>;
@@ -25,6 +27,8 @@ const findingRules: Rules = {
   ...unitStarterRules,
   ...afterPostfixRules,
   ...spoolRules,
+  ...earlyTakeoverRules,
+  ...watchdogFallbackRules,
 };
 
 /**

@@ -1,6 +1,7 @@
 /** The objects in the CIB that make up `gracePeriod` and `autoDrain` of an SmtpStack. */
 import { agentOperations, type AgentOperations, type Values } from "./agentOperations";
 import type { Cib, Primitive } from "./cib";
+import { quorumOnly } from "./earlyTakeover";
 import { isPackageAgent, packageAgent } from "./healthCheck";
 
 /**
@@ -31,6 +32,7 @@ export const maxGraceSeconds = 120;
 export interface GraceSettings {
   readonly seconds: number;
   readonly ports: readonly number[];
+  readonly waitForFencing?: boolean | undefined;
 }
 
 /** The inputs of a task's Primitive. */
@@ -65,10 +67,10 @@ function inputsOf(
 const portsOption = (ports: readonly number[]): string | number => (ports.length === 1 ? ports[0]! : ports.join());
 
 /** With these meta attributes, the resource neither moves the stack nor makes it stickier. */
-export function graceInputs(service: string, { seconds, ports }: GraceSettings): StackAgentInputs {
+export function graceInputs(service: string, { seconds, ports, waitForFencing }: GraceSettings): StackAgentInputs {
   return {
     ...inputsOf(service, "grace", "30s", { ports: portsOption(ports), seconds }, seconds),
-    meta: { critical: false, "resource-stickiness": 0 },
+    meta: { critical: false, "resource-stickiness": 0, ...(waitForFencing === false && quorumOnly) },
   };
 }
 

@@ -278,6 +278,16 @@ export function removeClusterMarks(names: readonly string[]): PcsCommand {
   return deleteByXPath(removalXPath(`//crm_config/*[@id="${clusterMarksSetId}"]`, anyOf("name", names)));
 }
 
+/** Sets a cluster property in the set of our marks, where any other set overrides it. Its id is the mark. */
+export function writeMarkedProperty(id: string, name: string, value: string): PcsCommand {
+  const pair = formatPairs([{ id, name, value }]);
+  return mergeInto("crm_config", `<cluster_property_set id="${clusterMarksSetId}">${pair}</cluster_property_set>`);
+}
+
+export function removeMarkedProperty(id: string): PcsCommand {
+  return deleteByXPath(removalXPath(`//crm_config/*[@id="${clusterMarksSetId}"]`, anyOf("id", [id])));
+}
+
 /** Sets a mark of a node, in the set that pcs and crm_attribute use too. */
 export function writeNodeMark(nodeId: string, name: string, value: string): PcsCommand {
   return mergeInto("nodes", `<node id="${escapeXml(nodeId)}">${formatNodeSet(`nodes-${nodeId}`, name, value)}</node>`);

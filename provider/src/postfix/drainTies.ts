@@ -27,8 +27,12 @@ export function findTiedIds(cib: Cib, service: string, further: readonly (readon
     const isTie = element.name === "tag" ? named.has(id) : /^(group|clone|master|bundle)$/.test(element.name);
     return isTie ? [[id, ...idsIn(element, "primitive", "obj_ref")]] : [];
   });
-  const ties = [...constraints, ...containers, ...further];
-  const tied = new Set([service]);
+  return followTies(service, [...constraints, ...containers, ...further]);
+}
+
+/** Returns the ids that a chain of these sets connects with the first one. */
+export function followTies(first: string, ties: readonly (readonly string[])[]): Set<string> {
+  const tied = new Set([first]);
   for (const id of tied) for (const other of ties.filter((tie) => tie.includes(id)).flat()) tied.add(other);
   return tied;
 }

@@ -9,7 +9,7 @@ import { findTiedIds } from "../postfix/drainTies";
 import { defaultQueueDirectory, mountDirectoryOf } from "../postfix/spool/locate";
 import type { ClusterSession } from "../session/clusterSession";
 import { readPlannedPostfix } from "./afterPostfix";
-import { findDeclaredTasks } from "./declaredTasks";
+import { declaredTies, findDeclaredTasks } from "./declaredTasks";
 
 /**
  * Warns for each stack with `autoDrain` whose passive nodes lack something that a delivery may need.
@@ -50,16 +50,6 @@ export async function warnOfDrainLimits(session: ClusterSession, program: readon
       `autoDrain ${problem}. Such mail stays queued on a passive node until Postfix runs there, and "explain --check" reports it.`,
     );
   }
-}
-
-function declaredTies(program: readonly CheckedResource[]): string[][] {
-  const declarations = program
-    .filter(({ inputs }) => !String(inputs.score).startsWith("-"))
-    .map(({ type, inputs }) => describeResource(type, inputs));
-  const named = new Set(declarations.flatMap(({ constrains }) => constrains));
-  return declarations.flatMap(({ id, contents, constrains, tags }) =>
-    id === undefined ? [] : [[id, ...contents, ...constrains, ...(named.has(id) ? tags : [])]],
-  );
 }
 
 /** Returns the members that the program starts before the service, without those that it requires. */

@@ -1,6 +1,7 @@
 /** Finds the agents of `gracePeriod` and `autoDrain` in a whole program, each with its Postfix. */
 import type { Observation } from "../cluster/observation";
 import type { CheckedResource } from "../lifecycle/checkedResources";
+import { describeResource } from "../manifest/manifest";
 import type { Primitive } from "../model/cib";
 import { isStackAgent, type StackAgentTask } from "../model/stackAgents";
 import { postfixInstanceOfUnit } from "../postfix/instance";
@@ -30,7 +31,7 @@ export async function findDeclaredTasks(
   program: readonly CheckedResource[],
   task: StackAgentTask,
 ): Promise<DeclaredTask[]> {
-  const declared = program.flatMap(toResource);
+  const declared = declaredPrimitives(program);
   const agents = declared.filter((one) => isStackAgent(one) && one.options.task === task);
   const mayAsk = session.pulumi.isPreviewCommand() || program.some(({ outcome }) => outcome?.verb !== "same");
   const observation = agents.length > 0 && mayAsk ? await observeForLint(session) : undefined;
@@ -46,6 +47,19 @@ export async function findDeclaredTasks(
     const configurations = program.filter((one) => configures(one, instance));
     return [{ ...agent, service, instance, configurations, observation, resources }];
   });
+}
+
+export const declaredPrimitives = (program: readonly CheckedResource[]): Resource[] => program.flatMap(toResource);
+
+/** Returns the sets of ids that the groups, clones and constraints of the program tie together. */
+export function declaredTies(program: readonly CheckedResource[]): string[][] {
+  const declarations = program
+    .filter(({ inputs }) => !String(inputs.score).startsWith("-"))
+    .map(({ type, inputs }) => describeResource(type, inputs));
+  const named = new Set(declarations.flatMap(({ constrains }) => constrains));
+  return declarations.flatMap(({ id, contents, constrains, tags }) =>
+    id === undefined ? [] : [[id, ...contents, ...constrains, ...(named.has(id) ? tags : [])]],
+  );
 }
 
 function toResource({ type, inputs }: CheckedResource): Resource[] {

@@ -18,6 +18,7 @@ import { holdsUnknown } from "../lifecycle/schema";
 import { findViolations } from "./disruption/violations";
 import { reportMembersAfterPostfix } from "./afterPostfix";
 import { warnOfDrainLimits } from "./autoDrain";
+import { findUnsafeTakeover } from "./earlyTakeover";
 import { warnOfGraceLimits } from "./gracePeriod";
 import { reportAddressesInUse } from "./lintFindings";
 import { hasWork, shadowEffects, dryRunEffects, effectsForDisplay, dryRun } from "./dryRun";
@@ -119,6 +120,8 @@ async function previewIfComplete(deployment: Deployment): Promise<PacemakerError
   const simulated = checked.filter(({ type, inputs }) => !type.reviewChange && !holdsUnknown(inputs.connection));
   const clusters = await groupByCluster(deployment, simulated, ({ inputs }) => asInputs(inputs));
   for (const here of clusters) {
+    const unsafe = findUnsafeTakeover(here);
+    if (unsafe) return unsafe;
     // Resources with different connections to one cluster are simulated together, through the session of the last one.
     const session = sessionIfKnown(deployment, here.at(-1)!.inputs)!;
     const refused = await previewCluster(

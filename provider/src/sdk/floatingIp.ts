@@ -15,6 +15,11 @@ export interface FloatingIpArgs extends MemberArgs, GateArgs, PlacementArgs {
   nic?: pulumi.Input<string | undefined>;
   /** Further parameters of the agent ocf:heartbeat:IPaddr2, such as `arp_count`. Default: none. */
   options?: pulumi.Input<Record<string, pulumi.Input<AttributeValue>> | undefined>;
+  /**
+   * False: the address moves before a lost node is fenced, as with this input of an `SmtpStack`. Set it on each further
+   * address of such a stack. An IPv6 address still waits, unless it has the option `nodad`. Default true.
+   */
+  waitForFencing?: pulumi.Input<boolean | undefined>;
 }
 
 /** The outputs of the resource, in addition to its inputs. */

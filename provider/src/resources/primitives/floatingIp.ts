@@ -1,5 +1,5 @@
 /** The FloatingIp resource type: an IP address that the agent ocf:heartbeat:IPaddr2 manages. */
-import type { z } from "zod";
+import { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
 import { assertPostfixNotBoundTo } from "../../remotePostfix/instance";
 import { checkAddresses, recheckEndpoints } from "../../await/serviceCheck";
@@ -21,6 +21,13 @@ import { maxDisruptionSchema, memberSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { asStrings, attributes, checkOwnId, checkPrefix, ip, networkInterface, prefix } from "../../lifecycle/schema";
 import { declaredAddress } from "./declaredAddress";
+import {
+  checkEarlyTakeover,
+  earlyTakeoverMeta,
+  planEarlyTakeover,
+  readWaitForFencing,
+  removeEarlyTakeover,
+} from "./earlyTakeover";
 import { checkAddressTakeover, previewAddressTakeover } from "./takeover";
 import { importedMemberInputs, importedValues } from "./importedInputs";
 import { readOptions } from "./optionSpellings";
@@ -42,6 +49,7 @@ const schema = inputsOf<FloatingIpArgs>()({
     cidr_netmask: "use the input cidrNetmask instead",
     nic: hasOwnInput,
   }).optional(),
+  waitForFencing: z.boolean({ error: "must be true or false" }).optional(),
   ...maxDisruptionSchema,
   ...memberSchema,
 })
@@ -50,52 +58,61 @@ const schema = inputsOf<FloatingIpArgs>()({
 
 type Inputs = z.output<typeof schema>;
 
+const lifecycle = primitiveLifecycle<Inputs>({
+  toDeclaredPrimitive,
+  assertNoConflict: assertNewAddressIsFree,
+
+  findServingNode: checkAddressTakeover,
+  planBeside: planEarlyTakeover,
+
+  async checkOnNodes(session, observation, inputs: Inputs) {
+    const { resourceId, group } = inputs;
+    await checkEarlyTakeover(session, observation, inputs);
+    await previewAddressTakeover(session, observation.cib, inputs);
+    const configuredIp = observation.cib.primitives.get(resourceId)?.options.ip;
+    if (configuredIp !== undefined && !sameAddress(configuredIp, inputs.ip))
+      await assertPostfixNotBoundTo(session, observation, resourceId, configuredIp);
+    const options = optionsToValidate(observation.cib, toDeclaredPrimitive(inputs));
+    // If a cluster resource creates the interface, possibly in this run, the nodes may not have it yet, and the agent
+    // cannot validate the options.
+    const isManagedInterface =
+      options?.nic !== undefined &&
+      [observation.cib.primitives, primitivesDeclared(session.program)].some((primitives) =>
+        isClusterManagedInterface(primitives, options?.nic),
+      );
+    if (options && !isManagedInterface)
+      await assertAgentAcceptsOptions(
+        session,
+        observation,
+        {
+          resource: resourceId,
+          group,
+          options,
+          provider: "heartbeat",
+          type: "IPaddr2",
+          cacheKey: validationCacheKey(options),
+        },
+        'Correct "ip", "nic", "cidrNetmask" or "options" ("ip address" and "ip route" show what a node has; if no route leads to the address, both nic and cidrNetmask are needed)',
+      );
+  },
+
+  async checkHealth(session, inputs, started) {
+    if (started && !isInNetworkNamespace({ options: asStrings(inputs.options) }))
+      await checkAddresses(session, started.node, [{ resource: inputs.resourceId, ...inputs }]);
+    await verifyStarted(session, inputs, started);
+  },
+});
+
 export const floatingIp = define<FloatingIpOutputs>()({
   name: "floatingIp",
   schema,
 
-  ...primitiveLifecycle({
-    toDeclaredPrimitive,
-    assertNoConflict: assertNewAddressIsFree,
+  ...lifecycle,
 
-    findServingNode: checkAddressTakeover,
-
-    async checkOnNodes(session, observation, inputs: Inputs) {
-      const { resourceId, group } = inputs;
-      await previewAddressTakeover(session, observation.cib, inputs);
-      const configuredIp = observation.cib.primitives.get(resourceId)?.options.ip;
-      if (configuredIp !== undefined && !sameAddress(configuredIp, inputs.ip))
-        await assertPostfixNotBoundTo(session, observation, resourceId, configuredIp);
-      const options = optionsToValidate(observation.cib, toDeclaredPrimitive(inputs));
-      // If a cluster resource creates the interface, possibly in this run, the nodes may not have it yet, and the agent
-      // cannot validate the options.
-      const isManagedInterface =
-        options?.nic !== undefined &&
-        [observation.cib.primitives, primitivesDeclared(session.program)].some((primitives) =>
-          isClusterManagedInterface(primitives, options?.nic),
-        );
-      if (options && !isManagedInterface)
-        await assertAgentAcceptsOptions(
-          session,
-          observation,
-          {
-            resource: resourceId,
-            group,
-            options,
-            provider: "heartbeat",
-            type: "IPaddr2",
-            cacheKey: validationCacheKey(options),
-          },
-          'Correct "ip", "nic", "cidrNetmask" or "options" ("ip address" and "ip route" show what a node has; if no route leads to the address, both nic and cidrNetmask are needed)',
-        );
-    },
-
-    async checkHealth(session, inputs, started) {
-      if (started && !isInNetworkNamespace({ options: asStrings(inputs.options) }))
-        await checkAddresses(session, started.node, [{ resource: inputs.resourceId, ...inputs }]);
-      await verifyStarted(session, inputs, started);
-    },
-  }),
+  async delete(request) {
+    await lifecycle.delete(request);
+    await removeEarlyTakeover(request.session, request.state);
+  },
 
   traits: addressTraits,
 
@@ -143,6 +160,7 @@ export const floatingIp = define<FloatingIpOutputs>()({
       monitorInterval: readMonitorInterval(primitive, state.monitorInterval),
       options: readOptions(session, primitive, state),
       timeouts: readTimeouts(primitive, state.timeouts),
+      waitForFencing: readWaitForFencing(cib, primitive, state),
       ...readMetaState(primitive, state),
       ...(isHealthy && passesVerify ? {} : { incomplete: true }),
       activeNode: state.group === undefined ? status.resources.get(state.resourceId)?.nodes[0] : undefined,
@@ -205,7 +223,7 @@ function toDeclaredPrimitive(inputs: Inputs): DeclaredPrimitive {
       ...(inputs.nic === undefined ? ["nic"] : []),
     ],
     operations: operationsFromInputs(inputs.monitorInterval, inputs.timeouts),
-    meta: asStrings(inputs.meta),
+    meta: { ...asStrings(inputs.meta), ...earlyTakeoverMeta(inputs) },
     ...(inputs.group === undefined ? {} : { group: inputs.group }),
   };
 }

@@ -22,6 +22,7 @@ import { observeRecent, observeShared } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
 import { refusedChange } from "../../common/errors";
 import type { Cib } from "../../model/cib";
+import type { PcsCommand } from "../../pcs/commands";
 import {
   planPrimitive,
   planRecreateForDeletion,
@@ -64,6 +65,8 @@ interface PrimitiveHooks<Inputs> {
   readonly checkOnNodes?: (session: ClusterSession, observation: Observation, inputs: Inputs) => Promise<void>;
   /** Returns the node on which a new resource runs already, and is taken over without a stop. */
   readonly findServingNode?: (session: ClusterSession, cib: Cib, inputs: Inputs) => Promise<string | undefined>;
+  /** Returns further commands for the transaction that creates or updates the primitive. */
+  readonly planBeside?: (cib: Cib, inputs: Inputs, previous: Inputs | undefined) => PcsCommand[];
   /** Checks that the resource works after it has started. */
   readonly checkHealth?: (
     session: ClusterSession,
@@ -142,7 +145,7 @@ function withStandInAgent(cib: Cib, wanted: DeclaredPrimitive): DeclaredPrimitiv
 }
 
 async function applyPrimitive<Inputs extends PrimitiveInputs>(
-  { toDeclaredPrimitive, assertNoConflict = () => undefined, findServingNode }: PrimitiveHooks<Inputs>,
+  { toDeclaredPrimitive, assertNoConflict = () => undefined, findServingNode, planBeside }: PrimitiveHooks<Inputs>,
   { session, inputs, previous, planMarks }: ChangeRequest<Inputs, (Inputs & SharedOutputs) | undefined>,
 ): Promise<Applied<SharedOutputs>> {
   const observation = await awaitHandover(session, inputs);
@@ -172,6 +175,7 @@ async function applyPrimitive<Inputs extends PrimitiveInputs>(
       inputs.resourceId,
       (current, createdInBatch) => [
         ...plan(current, createdInBatch),
+        ...(planBeside?.(current.cib, inputs, previous) ?? []),
         ...restorePrimitiveCommands(session, current.cib, inputs, createdInBatch, replacedId(session, inputs)),
         ...restoreHotStandbyCommands(session, current.cib, inputs, createdInBatch),
       ],

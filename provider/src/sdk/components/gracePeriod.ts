@@ -71,7 +71,7 @@ export function declareGracePeriod(owner: AgentOwner, { args, ids, listeningPort
     if (resolved.length === 0) throw inputError(`${name}: gracePeriod needs at least one port in listeningPorts.`);
     const seconds = parseGracePeriod(name, period);
     warnOfLongPeriod(owner, seconds);
-    return { seconds, ports: resolved };
+    return { seconds, ports: resolved, waitForFencing: args.waitForFencing };
   });
   const inputsOf = (id: pulumi.Input<string>, derive: typeof graceInputs) => {
     const inputs = pulumi.all([serviceId, settings]).apply(([service, resolved]) => derive(service, resolved));

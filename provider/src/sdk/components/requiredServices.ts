@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { requiredServiceSuffix } from "../../model/requiredServiceId";
 import { hotStandbyMeta } from "../../postfix/hotStandby";
 import { SystemdResource, type SystemdResourceArgs } from "../systemdResource";
+import { withoutWait } from "./earlyTakeover";
 import { inputError } from "./errorWithoutStack";
 import type { StackContext } from "./stackContext";
 import { requiredServiceDefaults, type RequiredServices } from "./stackInputs";
@@ -82,9 +83,12 @@ export function declareRequiredServices(
       monitorInterval: entry.monitorInterval ?? defaults.monitorInterval,
       reportCrashes: entry.reportCrashes ?? defaults.reportCrashes,
       // In cold standby there is no migration threshold, so Pacemaker restarts a failed service at once, on any node.
-      meta: pulumi
-        .all([defaults.standby, pulumi.output(entry.meta)])
-        .apply(([standby, meta]) => (standby === "hot" ? { ...hotStandbyMeta, ...meta } : meta)),
+      meta: withoutWait(
+        stack.args,
+        pulumi
+          .all([defaults.standby, pulumi.output(entry.meta)])
+          .apply(([standby, meta]) => (standby === "hot" ? { ...hotStandbyMeta, ...meta } : meta)),
+      ),
     };
     services.push(new SystemdResource(name + suffix, args, { parent, dependsOn: services.at(-1) ?? after }));
   }

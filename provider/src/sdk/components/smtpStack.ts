@@ -11,6 +11,7 @@ import { SystemdResource } from "../systemdResource";
 import { declareAgentFiles } from "./agentResources";
 import { declareAutoDrain, drainSettings, validateAutoDrain, wantsAutoDrain } from "./autoDrain";
 import { declareConfiguration } from "./configuration";
+import { validateWaitForFencing } from "./earlyTakeover";
 import { declareGracePeriod, validateGracePeriod } from "./gracePeriod";
 import { declareHealthCheck, validateHealthCheck } from "./healthCheck";
 import { declareRequiredServices, parseRequires } from "./requiredServices";
@@ -125,6 +126,7 @@ function validateArgs(name: string, args: SmtpStackArgs): RequiredServiceArgs[] 
   const requiredEntries = parseRequires(name, args.requires, args.spool !== undefined);
   if (args.gracePeriod !== undefined) validateGracePeriod(name, args.gracePeriod);
   validateAutoDrain(name, args, requiredEntries);
+  validateWaitForFencing(name, args);
   return requiredEntries;
 }
 

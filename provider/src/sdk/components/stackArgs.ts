@@ -54,6 +54,13 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    */
   autoDrain?: boolean | undefined;
   /**
+   * False: another node takes over as soon as the active one is lost, and the fencing follows. Both may then accept mail
+   * for some seconds, each into its own queue. This needs `healthCheck.network`, and is refused with a `spool` or other
+   * storage, and where both sides of a split could go on. An IPv6 address still waits. It also raises the default of the
+   * cluster's `load-threshold`. Changing it restarts nothing. It cannot be an Output. Default true.
+   */
+  waitForFencing?: boolean | undefined;
+  /**
    * The systemd services that Postfix needs, such as a milter, a content filter or Dovecot. They start before Postfix,
    * in this order, and stop after it. In hot standby or with `everyNode` they run on every node, and the address is
    * only where all of them run. Adding or removing one does not restart Postfix. Default: none.

@@ -5,6 +5,7 @@ import type { FloatingIp, FloatingIpArgs } from "../floatingIp";
 import { deriveFromReferences } from "../reference";
 import type { ResourceGroupArgs } from "../resourceGroup";
 import type { SystemdResource, SystemdResourceArgs } from "../systemdResource";
+import { withoutWait } from "./earlyTakeover";
 import { addressTimeouts, longerTimeouts } from "./longerTimeouts";
 import { networkMemberIds, orderMembers } from "./members";
 import type { DeclaredSpool } from "./spool";
@@ -35,6 +36,7 @@ export function addressInputs(stack: StackContext): FloatingIpArgs {
     ip: args.ip,
     cidrNetmask: args.cidrNetmask,
     nic: args.nic,
+    ...(args.waitForFencing === false && { waitForFencing: false }),
     // Hot standby has no group in the CIB, so the FloatingIp needs its own copy of `meta`, such as resource-stickiness.
     // `standby: "cold"` also copies `meta` to the FloatingIp. A change from hot to cold updates the FloatingIp before
     // the group exists, and without resource-stickiness Pacemaker could move the address in between.
@@ -45,6 +47,8 @@ export function addressInputs(stack: StackContext): FloatingIpArgs {
 
 export function serviceInputs(stack: StackContext): SystemdResourceArgs {
   const { args, ids } = stack;
+  const hot = hotStandbyInputs(args);
+  const meta = withoutWait(args, hot.meta);
   return {
     ...memberInputs(stack),
     resourceId: ids.service,
@@ -52,7 +56,8 @@ export function serviceInputs(stack: StackContext): SystemdResourceArgs {
     followWrapper: args.unit === undefined,
     timeouts: args.timeouts,
     standby: args.standby,
-    ...hotStandbyInputs(args),
+    ...hot,
+    ...(meta && { meta }),
     strandedMail: args.strandedMail,
     verifySync: args.verifySync,
     ...crashReports(args),

@@ -71,5 +71,6 @@ def read_facts(status: cluster.Status, check: str, node: str, settings: Settings
         is_managed=all(one.get("managed") == "true" for one in parts if cluster.nodes_of([one]) <= {node}),
         has_quorum=status.has_quorum(),
         are_all_online=brief.are_all_online,
+        has_unclean_node=status.root.find("nodes/node[@unclean='true']") is not None,
     )
     return facts, brief

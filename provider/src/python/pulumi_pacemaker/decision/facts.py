@@ -107,6 +107,7 @@ class Facts(NamedTuple):
     is_managed: bool = True
     has_quorum: bool = True
     are_all_online: bool = True
+    has_unclean_node: bool = False
 
     def has_address(self) -> bool:
         return self.holder == self.own.name

@@ -57,7 +57,8 @@ def announce(repairs: Repairs, facts: Facts, is_banned: bool, now: float) -> Tup
         return repairs._replace(eager_until=None, announce_at=None), []
     if repairs.announce_at is not None and now < repairs.announce_at:
         return repairs, []
-    eager_until = now + EAGER_SECONDS if repairs.eager_until is None else repairs.eager_until
+    # Until it is fenced, a lost node may answer for the address too. Only this side has quorum.
+    eager_until = now + EAGER_SECONDS if repairs.eager_until is None or facts.has_unclean_node else repairs.eager_until
     repairs = repairs._replace(eager_until=eager_until, announce_at=now + (1 if now < eager_until else REFRESH_SECONDS))
     # While a node is offline, it may have the address too, and the two must not take turns at the router.
     is_due = now < eager_until or facts.are_all_online
