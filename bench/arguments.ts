@@ -18,7 +18,6 @@ export const parts = [
   "formation",
   "replication",
   "fencing",
-  "watchdog",
   "placement",
   "writers",
   "preview",
@@ -34,7 +33,7 @@ export interface BenchOptions {
   suite: Suite;
   /** How often each thing is measured. */
   rounds: number;
-  /** The same for the parts "drill", "intake", "moves", "replication", "fencing" and "watchdog", whose rounds are long. */
+  /** The same for the parts "drill", "intake", "moves", "replication" and "fencing", whose rounds are long. */
   drillRounds: number;
   only: Part[];
   /** How many primitives, in groups of five. */
@@ -68,14 +67,13 @@ results.svg and the tables of docs/reference/measurements.md.
                      clusters         many clusters in one program (slow)
                      formation        from machines without a cluster to a greeting, beside pcs; a power cut (slow)
                      replication      a dead node of a replicated spool, with default and with short timeouts (slow)
-                     fencing          a power cut of the guide's program, with a live BMC and without fencing (slow)
-                     watchdog         the same with a dead BMC and a watchdog, on virtual machines (slow)
+                     fencing          a power cut of the guide's program, with each kind of fencing, on virtual machines (slow)
                      placement        whether Postfix ever runs without its address
                      writers          whether concurrent writers lose changes (slow)
                      preview          a preview of new addresses
                      preview-changes  a preview of changed addresses (slow)
                      size             lint, status, graph and adopt of 300 and 3000 primitives (needs no lab)
-  --rounds N       how often each is measured (5; "drill", "intake", "moves", "replication", "fencing" and "watchdog": 3)
+  --rounds N       how often each is measured (5; "drill", "intake", "moves", "replication" and "fencing": 3)
   --sizes LIST     numbers of addresses, in groups of five (10,100,300). The previews take the largest. Above 100,
                    "scale" creates them once, and with Pulumi alone
   --clusters N     for "clusters" (10)

@@ -1,7 +1,7 @@
-/** The names of the figures of the parts "fencing" and "watchdog". */
+/** The names of the figures of the part "fencing". */
 export const fencingFigures = {
   without: "fencing: power cut, without fencing",
-  agent: "fencing: the agent alone",
+  watchdog: "fencing: power cut, the watchdog alone",
   liveBmc: "fencing: power cut, live BMC",
-  deadBmc: "watchdog: power cut, dead BMC",
+  silentBmc: "fencing: power cut, a BMC whose packets vanish",
 } as const;

@@ -43,16 +43,7 @@ interface Bench {
 }
 
 /** These parts bring up their own labs, or need none. */
-const separateParts = [
-  "clusters",
-  "formation",
-  "keepalived",
-  "hang",
-  "replication",
-  "fencing",
-  "watchdog",
-  "size",
-] as const;
+const separateParts = ["clusters", "formation", "keepalived", "hang", "replication", "fencing", "size"] as const;
 type SharedPart = Exclude<Part, (typeof separateParts)[number]>;
 const isShared = (part: Part): part is SharedPart => !separateParts.some((separate) => separate === part);
 
@@ -137,9 +128,8 @@ async function measure(options: BenchOptions, cleanUp: (() => void)[]): Promise<
       await part(wanted, () => measureKeepalived(wanted, options, figures, cleanUp, say));
   if (options.only.includes("replication"))
     await part("replication", () => measureReplication(options, figures, say), options.drillRounds);
-  for (const wanted of ["fencing", "watchdog"] as const)
-    if (options.only.includes(wanted))
-      await part(wanted, () => measureFencing(wanted, options, figures, say), options.drillRounds);
+  if (options.only.includes("fencing"))
+    await part("fencing", () => measureFencing(options, figures, say), options.drillRounds);
   print(figures);
 }
 

@@ -76,17 +76,18 @@ function replicationTable(figures: Figures): string {
   return mediansTable(figures, ["seconds until a message is accepted", "defaults", "the example", "ratio"], rows);
 }
 
+/** The first round hits the DC, and so has its own column. */
 function fencingTable(figures: Figures): string {
-  return mediansTable(
-    figures,
-    ["a power cut of the active node", "seconds"],
-    [
-      ["outage without fencing", fencingFigures.without],
-      ["fence_ipmilan alone", fencingFigures.agent],
-      ["outage with a live BMC", fencingFigures.liveBmc],
-      ["outage with a dead BMC and a watchdog", fencingFigures.deadBmc],
-    ],
-  );
+  const rows = Object.entries({
+    none: fencingFigures.without,
+    "the watchdog alone": fencingFigures.watchdog,
+    "a live BMC": fencingFigures.liveBmc,
+    "a BMC whose packets vanish": fencingFigures.silentBmc,
+  }).map(([label, name]) => {
+    const first = figures.values.get(name)?.[0];
+    return [label, medianCell(figures, name), first === undefined ? missing : withTwoDigits(first)];
+  });
+  return measuredTable(["fencing", "seconds without a greeting", "if the node was the DC"], rows);
 }
 
 function smtpTables(figures: Figures): string {

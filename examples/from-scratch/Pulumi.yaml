@@ -11,7 +11,11 @@ config:
     default: 24
   withoutFencing:
     type: boolean
-    description: Run without a fencing device. Only for a trial, because a lost node may go on serving
+    description: Run without fencing. Only for a trial, because a lost node may go on serving
+    default: false
+  waitForFencing:
+    type: boolean
+    description: Take over only after a lost node is fenced. Two nodes need this
     default: false
   fastTakeover:
     type: boolean

@@ -7,6 +7,8 @@ type Options = Record<string, string | number | boolean>;
 export interface Fencing {
   /** The package that has the agent, such as "fence-agents". */
   package: string;
+  /** The package of a program that the agent runs, such as "ipmitool". */
+  tool?: string;
   agent: string;
   /** The agent's options that all nodes share. */
   options?: Options;
@@ -17,29 +19,49 @@ export interface Fencing {
   failedStatus?: "accept";
 }
 
+/** The agent runs once, and does not wait for a monitor that the dead device holds up. */
+const beforeWatchdog: Options = { pcmk_reboot_retries: 1, pcmk_action_limit: 2 };
+
 /**
- * Pacemaker turns to the watchdog only after the agent has failed on each other node, and all of that must end within
- * the timeout of the fencing. By default it runs the agent twice on each, and turns the agent's own timeouts off.
+ * Pacemaker 2.1.5 ends a fencing after 1.2 times this timeout. If the agent hangs, the wait for the watchdog must fit
+ * into the last fifth. That wait is 30 s by default, and `lint` names the timeout for a longer one.
  */
-const beforeWatchdog: Options = { pcmk_reboot_retries: 1, pcmk_reboot_timeout: "180s", disable_timeout: false };
+const fencingTimeout = "200s";
+
+/** Any failover would wait for a start that is in progress, so a device that fails stays stopped. It still fences. */
+const stopOnFailure = { start: { "on-fail": "stop" }, monitor: { interval: "60s", "on-fail": "stop" } };
 
 export function declareDevices(
   { connection }: pacemaker.Cluster,
   { agent, options, bmcs, plugs, failedStatus }: Fencing,
   hasWatchdog: boolean,
-): pacemaker.StonithDevice[] {
+): pulumi.Resource[] {
   if (bmcs && plugs) throw new pulumi.RunError("Set either fencing.bmcs or fencing.plugs, not both.");
-  const declare = (name: string, hosts: pacemaker.StonithDeviceArgs["hosts"], own?: Options): pacemaker.StonithDevice =>
-    new pacemaker.StonithDevice(name, {
+
+  /** @param node undefined for the device of all nodes */
+  function declare(name: string, node?: string): pulumi.Resource[] {
+    const device = new pacemaker.StonithDevice(name, {
       connection,
       agent,
-      hosts,
-      options: pulumi.secret({ ...(hasWatchdog ? beforeWatchdog : {}), ...options, ...own }),
-      // Without the timeout, a device that has failed to start stays stopped until a person cleans it up.
-      meta: { "failure-timeout": "120s", "resource-stickiness": 100 },
+      hosts: node ? [node] : plugs,
+      options: pulumi.secret({ ...(hasWatchdog && beforeWatchdog), ...options, ...(node && bmcs?.[node]) }),
+      operations: stopOnFailure,
+      meta: { "resource-stickiness": 100 },
       failedStatus,
     });
-  return bmcs
-    ? Object.entries(bmcs).map(([node, own]) => declare(`bmc-${node}`, [node], own))
-    : [declare("power", plugs)];
+    if (!hasWatchdog) return [device];
+    // Without levels, Pacemaker 2.1.5 gives up when the agent hangs, and does not turn to the watchdog.
+    const target = { connection, ...(node ? { node } : { pattern: ".*" }) };
+    return [
+      new pacemaker.StonithLevel(`${name}-first`, { ...target, level: 1, devices: [device.resourceId] }),
+      new pacemaker.StonithLevel(`${name}-then-watchdog`, { ...target, level: 2, devices: ["watchdog"] }),
+    ];
+  }
+
+  if (hasWatchdog)
+    new pacemaker.ClusterProperties("fencing-timeout", {
+      connection,
+      properties: { "stonith-timeout": fencingTimeout },
+    });
+  return bmcs ? Object.keys(bmcs).flatMap((node) => declare(`bmc-${node}`, node)) : declare("power");
 }

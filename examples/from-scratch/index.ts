@@ -4,8 +4,11 @@ import { fastTakeover } from "./fastTakeover";
 import { declareDevices, type Fencing } from "./fencing";
 
 const config = new pulumi.Config();
-const device = config.getBoolean("withoutFencing") ? undefined : config.requireObject<Fencing>("fencing");
+const isFenced = !config.getBoolean("withoutFencing");
+const device = isFenced ? config.getObject<Fencing>("fencing") : undefined;
 const watchdog = config.getObject<boolean | pacemaker.WatchdogArgs>("watchdog");
+if (isFenced && !device && !watchdog)
+  throw new pulumi.RunError('Set "watchdog" to true, describe a device in "fencing", or both. See README.md.');
 const fast = config.getBoolean("fastTakeover") ? fastTakeover : undefined;
 const packages = config.getObject<string[]>("packages") ?? [];
 const main = config.getObject<Record<string, string>>("postfix");
@@ -14,18 +17,15 @@ const tls = config.getSecretObject<{ key: string; cert: string }>("tls");
 // The hosts come from `pacemaker:connection`. A program that creates the machines passes their addresses instead.
 const cluster = new pacemaker.Cluster("mail", {
   trustOnFirstUse: true,
-  packages: ["postfix", "nftables", ...(device ? [device.package] : []), ...packages],
+  packages: ["postfix", "nftables", ...[device?.package ?? [], device?.tool ?? []].flat(), ...packages],
   watchdog: watchdog === true ? {} : watchdog || undefined,
   ...fast?.cluster,
 });
 const { connection } = cluster;
 
-const fencing = device
-  ? declareDevices(cluster, device, Boolean(watchdog))
-  : new pacemaker.ClusterProperties("no-fencing", {
-      connection,
-      properties: { "stonith-enabled": false },
-    });
+const fencing = device ? declareDevices(cluster, device, Boolean(watchdog)) : [];
+if (!isFenced)
+  fencing.push(new pacemaker.ClusterProperties("no-fencing", { connection, properties: { "stonith-enabled": false } }));
 
 const smtp = new pacemaker.SmtpStack(
   "smtp",
@@ -37,6 +37,7 @@ const smtp = new pacemaker.SmtpStack(
     healthCheck: { acceptsMail: true, network: true },
     gracePeriod: "10s",
     autoDrain: true,
+    waitForFencing: !isFenced || (config.getBoolean("waitForFencing") ?? false),
     meta: { "resource-stickiness": 100 },
     postfix: main || tls ? { main, tls } : undefined,
     ...fast?.stack,

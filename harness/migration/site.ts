@@ -54,9 +54,8 @@ export async function startSite(t: TestContext, { suite, stage, oldServer, stand
       cidrNetmask: "24",
       withoutFencing: "true",
       standby,
-      // The guide has set two packages.
+      // The guide has set one package.
       "packages[0]": "sudo",
-      "packages[1]": "procps",
     },
   });
   if (!nodes.includes(oldServer))

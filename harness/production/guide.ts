@@ -73,6 +73,11 @@ export class Guide {
     return this.blocks.filter((block) => block.heading === heading).map(({ text }) => fillIn(text));
   }
 
+  /** Returns the commands that configure the stack. Containers have no watchdog, so they need the BMCs from the start. */
+  configuration(): string {
+    return [...this.section("Configure the stack"), this.section("Add BMCs")[0]].join("");
+  }
+
   /** Runs the next block with the variables that the earlier ones have exported on that host. */
   follow(heading: string, host = adminHost): Promise<string> {
     return this.run(this.take(heading), host);

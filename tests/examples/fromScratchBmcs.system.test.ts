@@ -19,6 +19,10 @@ test("examples/from-scratch takes a BMC for each node, a watchdog, and hot stand
   assert.match(inputsOf("bmc-a"), /"password":"shared"/);
   assert.match(inputsOf("bmc-b"), /"password":"own"/);
   assert.match(inputsOf("bmc-b"), /"pcmk_reboot_retries":1/);
+  assert.doesNotMatch(inputsOf("bmc-b"), /disable_timeout|failure-timeout/);
+  assert.match(inputsOf("bmc-b-first"), /"devices":\["bmc-b"\]/);
+  assert.match(inputsOf("bmc-b-then-watchdog"), /"devices":\["watchdog"\]/);
+  assert.match(inputsOf("fencing-timeout"), /"stonith-timeout":"200s"/);
   assert.deepEqual(registered.get("bmc-b")!.inputs.hosts, ["b"]);
   assert.ok(registered.get("mail")!.inputs.watchdog);
   assert.ok([...registered.values()].some(({ inputs }) => inputs.standby === "hot"));

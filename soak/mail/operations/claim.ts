@@ -10,7 +10,7 @@ import type { Answers } from "../../../provider/src/commands/explain/answer";
 import type { CheckResult } from "../../../provider/src/commands/explain/check";
 import { activeNode, onCluster, type Site } from "./site";
 
-/** With a live BMC, a takeover needs a fraction of this, also on a busy machine. */
+/** A takeover needs a fraction of this, also on a busy machine. */
 const takeoverSeconds = 120;
 
 type Check = Partial<Answers> & { check: CheckResult };
@@ -27,7 +27,7 @@ export async function claimsStandby(site: Site): Promise<boolean> {
   return alerts.length === 0 || check.state === "OK";
 }
 
-/** Looks again as soon as the alerts have ended, or after the time in which a device starts again by itself. */
+/** Looks again as soon as the alerts have ended, or after the time in which a node rejoins by itself. */
 export async function claimsStandbyLater(site: Site): Promise<boolean> {
   const look = async (): Promise<string | undefined> => (await readAlerts(site.lab))[0];
   await waitUntil("the alerts to end", look, { timeoutMs: 120_000, intervalMs: 3000 }).catch(() => undefined);
@@ -48,22 +48,26 @@ async function currentSerial({ lab }: Site): Promise<string> {
   return servedSerial(lab);
 }
 
-/** Returns the message that has shown the takeover. */
-export async function cutActiveNode(site: Site): Promise<string[]> {
+/** Returns the message that has shown the takeover. A BMC that dies with its node comes back with it. */
+export async function cutActiveNode(site: Site, withBmc: boolean): Promise<string[]> {
   const { lab, bmcs, say } = site;
   const serial = await currentSerial(site);
   const node = await activeNode(site);
   const began = Date.now();
-  await bmcs.power.off(node);
+  const killsBmc = withBmc && bmcs.isRunning(node);
+  await Promise.all([bmcs.power.off(node), killsBmc && bmcs.fail(node)]);
   try {
     const accepted = await sendMessages(lab, 1);
     const seconds = (Date.now() - began) / 1000;
-    const successor = await activeNode(site);
-    say(`  power cut of ${node}: ${successor} takes mail after ${seconds.toFixed(0)} s`);
+    const successor = await activeNode(site, node);
+    say(
+      `  power cut of ${node}${killsBmc ? " and its BMC" : ""}: ${successor} takes mail after ${seconds.toFixed(0)} s`,
+    );
     assert.ok(seconds < takeoverSeconds && successor !== node, "no other node has taken over in time");
     assert.equal(await servedSerial(lab), serial, `${successor} shows an old certificate`);
     return accepted;
   } finally {
+    if (killsBmc) await bmcs.repair(node);
     await bmcs.power.on(node);
   }
 }

@@ -83,7 +83,7 @@ export async function runRound(site: Site, random: Random): Promise<boolean> {
     try {
       await sleep(Math.max(prometheusMs, noticedAt - Date.now()));
       isClaimed = (await claimsStandby(site)) || (!isLasting && (await claimsStandbyLater(site)));
-      if (isClaimed) accepted.push(...(await cutActiveNode(site)));
+      if (isClaimed) accepted.push(...(await cutActiveNode(site, random.chance(0.7))));
     } finally {
       if (isLasting) await repair();
     }

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { Bmcs } from "../../../harness/fencing/bmcs";
-import { ignoreHostLoad } from "../../../harness/intake/stack";
 import { startRelay, type Relay } from "../../../harness/mail/relay";
 import { Guide, monitoringHost, nodes, prepareMachines, runOn } from "../../../harness/production/guide";
 import { startPebble } from "../../../harness/production/pebble";
@@ -25,10 +24,9 @@ export async function setUpSite(t: TestContext, lab: Lab, say: Log): Promise<Sit
   const site: Site = { lab, guide, bmcs, say, relay: await startRelay(lab), accounted: new Set() };
   t.after(() => Promise.all([bmcs.stop(), site.relay.stop()]));
   await guide.makeProject();
-  await guide.run(guide.section("Configure the stack").join(""));
+  await guide.run(guide.configuration());
   assert.match(await guide.run(guide.section("Deploy").join("")), /^PACEMAKER OK/m);
   say("the relay is deployed");
-  await ignoreHostLoad(lab);
   const [install = "", request = ""] = guide.section("Certificates");
   await guide.run(install);
   await startPebble(lab);
@@ -46,8 +44,11 @@ export async function onCluster({ lab }: Site, script: string): Promise<string> 
   throw new Error("No node has quorum.");
 }
 
-export async function activeNode(site: Site): Promise<string> {
-  const node = (await onCluster(site, "crm_resource --quiet --locate --resource smtp_ip")).trim();
+/** Until its fencing ends, Pacemaker also has the address on a lost node. Such a node is left out. */
+export async function activeNode(site: Site, lost?: string): Promise<string> {
+  const holders = (await onCluster(site, "crm_resource --quiet --locate --resource smtp_ip")).trim().split("\n");
+  const unclean = await onCluster(site, "crm_mon -1 --exclude=all --include=nodes | grep UNCLEAN || :");
+  const node = holders.filter((one) => one !== lost && !unclean.includes(one)).join();
   assert.ok(nodes.includes(node), node);
   return node;
 }

@@ -41,6 +41,7 @@ const changes: Record<string, Change> = {
   "fencing.plugs": [set('fencing.plugs["node-01"]', "4"), /either fencing.bmcs or fencing.plugs/],
   watchdog: [set("watchdog", "true"), /no usable watchdog/],
   withoutFencing: [set("withoutFencing", "true"), /bmc-node-01 +deleted/],
+  waitForFencing: [set("waitForFencing", "true"), /smtp_ip +changed/],
   fastTakeover: [set("fastTakeover", "true"), /fast-takeover/],
   "another host": [set(host(3), "192.0.2.15"), changesNodes],
   "a replaced host": [set(host(0), "192.0.2.15"), changesNodes],
@@ -69,14 +70,14 @@ for (const suite of onlyOn("bookworm"))
     }
 
     await guide.makeProject();
-    const configure = guide
-      .section("Configure the stack")
-      .map(() => guide.take("Configure the stack"))
-      .join("");
+    const configure = guide.configuration();
+    guide.section("Configure the stack").forEach(() => guide.take("Configure the stack"));
     await guide.run(configure);
     const deployed = await guide.follow("Deploy");
     assert.match(deployed, /^PACEMAKER OK - /m);
     assert.doesNotMatch(deployed, /no fencing device|could not fence|was not tried/);
+    guide.take("Add BMCs");
+    assert.match(await guide.follow("Add BMCs"), /^PACEMAKER OK - /m);
 
     await assertPreviews(t, changes, (change) =>
       guide.run(`cp Pulumi.prod.yaml ~/saved.yaml; ${quoteArgv(["pulumi", "config", ...change])}
@@ -148,12 +149,13 @@ for (const suite of onlyOn("bookworm"))
       await awaitAlerts(lab);
     });
 
-    await t.test("a BMC that is away is reported, and its device starts again by itself", async () => {
+    await t.test("a BMC that is away is reported, until its device is cleaned up", async () => {
       await bmcs.fail("node-02");
       await awaitAlerts(lab, "MailFencingFails on bmc-node-02");
       await runOn(lab, "node-01", "crm_resource --wait");
       assert.match(await guide.run(`${check} || :`), /WARNING - node-02 could not be fenced now/);
       await bmcs.repair("node-02");
+      await runOn(lab, "node-01", "pcs stonith cleanup bmc-node-02");
       await awaitAlerts(lab);
       assert.match(await guide.run(check), /^PACEMAKER OK/m);
     });
@@ -182,7 +184,7 @@ for (const suite of onlyOn("bookworm"))
     });
 
     await t.test(
-      "a node that dies with its BMC is reported, and another one takes mail once that is confirmed",
+      "a node that dies with its BMC is reported, and another one takes mail before that is confirmed",
       async () => {
         const dead = await activeNode(lab);
         const other = nodes.find((node) => node !== dead)!;
@@ -192,15 +194,16 @@ for (const suite of onlyOn("bookworm"))
           async () => (await readAlerts(lab)).includes(`MailNodeUnclean on ${dead}`) || undefined,
           120,
         );
-        assert.match(await guide.run(`${check} || :`), new RegExp(`CRITICAL - .*${dead} has to be fenced first`));
+        assert.match(await banner(lab), /^220 mail\.example\.org/);
+        assert.match(await guide.run(`${check} || :`), new RegExp(`WARNING - .*${dead}`));
         await runOn(lab, other, `stonith_admin --confirm ${dead}`);
         await awaitAlerts(lab, "MailNoStandby", "MailNotWatched", `MailFencingFails on bmc-${dead}`);
-        assert.match(await banner(lab), /^220 mail\.example\.org/);
 
         const renewal = await guide.run("certbot renew --force-renewal --no-random-sleep-on-renew");
         assert.match(renewal, new RegExp(`error code 1.*The new certificate has not reached ${dead}`, "s"));
         await bmcs.repair(dead);
         await bmcs.power.on(dead);
+        await runOn(lab, other, `pcs stonith cleanup bmc-${dead}`);
         await awaitAlerts(lab, `MailNodeOutdated on ${dead}`);
         // An attempt that was in progress may have failed after the confirmation.
         await runOn(lab, other, `pcs stonith history cleanup ${dead}`);

@@ -21,7 +21,7 @@ const changes: Record<string, Change> = {
   ...commonChanges,
   quorumDevice: [set("quorumDevice", newMachine), changesNodes],
   softdog: [set("softdog", "false"), /no usable watchdog/],
-  gracePeriod: [set("gracePeriod", "10s"), /needs nftables in the kernel/],
+  gracePeriod: [set("gracePeriod", "5s"), /helpers of this package: \d+ changed/],
   disk: [set("disk", "/dev/ubdc"), /ubdc is not a block device/],
   "another host": [set(host(2), newMachine), changesNodes],
   "a replaced host": [set(host(1), newMachine), changesNodes],
@@ -34,7 +34,13 @@ for (const suite of onlyOn("bookworm"))
     await labDown(name);
     t.after(() => labDown(name));
     const { lab } = await openMachines({ name, suite }, console.log);
-    const config = { ip: lab.floatingAddress, disk: secondDiskDevice, quorumDevice: lab.hosts[2]!, softdog: "true" };
+    const config = {
+      ip: lab.floatingAddress,
+      disk: secondDiskDevice,
+      quorumDevice: lab.hosts[2]!,
+      softdog: "true",
+      gracePeriod: "10s",
+    };
     const twoNodes = { ...lab, hosts: lab.hosts.slice(0, 2) };
     const project = await exampleProject(t, twoNodes, { folder: "replicated-mail", config });
     // The example trusts each host key at the first contact.
