@@ -45,7 +45,12 @@ export async function restore(lab: Lab, standby: Standby): Promise<void> {
   const forEachNode = (command: string): string => lab.nodes.map(({ name }) => `${command} --node ${name}`).join("\n");
   await onCluster(lab, forEachNode("crm_attribute --name standby --delete"));
   await awaitIdle(lab);
-  await onCluster(lab, `crm_resource --cleanup\n${forEachNode("attrd_updater --name smtp_check --delete")}`);
+  // The check reports a hung Postfix only after the address has moved, so an idle cluster may yet have to stop it. A
+  // cleanup during that stop would stall the cluster.
+  await onCluster(
+    lab,
+    `crm_resource --wait --timeout 20s || true\ncrm_resource --cleanup\n${forEachNode("attrd_updater --name smtp_check --delete")}`,
+  );
   await awaitIdle(lab);
   const passed = standby === "hot" ? everywhere(lab, "passed") : { [await addressNode(lab)]: "passed" };
   await waitForResults(lab, passed, 180);

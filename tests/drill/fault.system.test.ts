@@ -38,8 +38,25 @@ test("reverting stop-node starts corosync-qdevice only if a quorum device is con
 });
 
 test("reverting a kill cleans up a group member with --force, so that the other members keep their failures", () => {
-  const place = { node: "node-01", service: "web", isMember: true };
-  assert.match(revertFaultCommand("kill", place), / && crm_resource --cleanup --resource web --node node-01 --force$/);
+  const place = { node: "node-01", service: "web", unit: "nginx", isMember: true };
+  assert.match(revertFaultCommand("kill", place), / crm_resource --cleanup --resource web --node node-01 --force\)$/);
+});
+
+test("reverting a kill or a hang cleans nothing up while the unit still starts or stops", (t) => {
+  for (const kind of ["kill", "hang"] as const) {
+    const cleansUp = (state: string): boolean => {
+      const bin = newTools(t, {
+        systemctl: `echo ActiveState=${state}`,
+        crm_resource: `echo "$1"; [ "$1" != --wait ]`,
+      });
+      const text = revertFaultCommand(kind, { node: "node-01", unit: "postfix@-", service: "smtp" });
+      const env = { PATH: `${bin}:${process.env.PATH ?? ""}` };
+      const { stdout, status } = spawnSync("/bin/sh", ["-ec", text], { env, encoding: "utf8" });
+      assert.equal(status, 0);
+      return stdout.includes("--cleanup");
+    };
+    assert.deepEqual(["deactivating", "activating", "failed", "active"].filter(cleansUp), ["failed", "active"]);
+  }
 });
 
 test("reverting a hang sends SIGCONT, clears the ban, and clears the failure after the stop has ended", (t) => {
@@ -52,7 +69,8 @@ test("reverting a hang sends SIGCONT, clears the ban, and clears the failure aft
   const commands = (more: object): string[] => {
     const place = { node: "node-01", unit: "postfix@-", service: "smtp" };
     const text = revertFaultCommand("hang", { ...place, ...more });
-    const { stdout, status } = spawnSync("/bin/sh", ["-ec", text], { env: { PATH: bin }, encoding: "utf8" });
+    const env = { PATH: `${bin}:${process.env.PATH ?? ""}` };
+    const { stdout, status } = spawnSync("/bin/sh", ["-ec", text], { env, encoding: "utf8" });
     assert.equal(status, 0);
     return stdout.trim().split("\n");
   };

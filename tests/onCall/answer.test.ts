@@ -147,6 +147,29 @@ for (const suite of suites)
       );
     });
 
+    /** The commands of `explain mail` that clean up, after the last operation of Postfix on a node has been changed. */
+    const cleanupsAfter = (node: string, task: string, exitCode: number): string[] => {
+      const last = new RegExp(`(<node_state [^>]*uname="${node}"[^]*?<lrm_rsc_op id="mail_service_last_0")[^>]*>`);
+      const changed = nightOn(suite, (cib) =>
+        cib.replace(last, `$1 operation="${task}" rc-code="${exitCode}" interval="0" last-rc-change="1797564097"/>`),
+      );
+      const { answers, remarks } = explainAsJson(changed, ["mail"]);
+      const all = [...remarks, ...answers[0]!.elsewhere.flatMap(({ why }) => why)];
+      return [...new Set(all.flatMap(({ commands }) => commands).filter((one) => one.includes("cleanup")))];
+    };
+
+    test("offers no cleanup while Pacemaker starts or stops the unit on the node where it has failed", () => {
+      assert.deepEqual(cleanupsAfter("node-01", "stop", 193), []);
+      assert.deepEqual(cleanupsAfter("node-01", "start", 193), []);
+      assert.deepEqual(cleanupsAfter("node-02", "start", 193), ["pcs resource cleanup mail_service"]);
+    });
+
+    test("ends the unit before the cleanup of a failed stop, also if the resource runs elsewhere", () => {
+      assert.deepEqual(cleanupsAfter("node-01", "stop", 1), [
+        `systemctl kill --signal=KILL ${unit}.service; systemctl stop ${unit}.service; pcs resource cleanup mail_service node=node-01`,
+      ]);
+    });
+
     test("suggests a cleanup for a node that a failure put in standby", () => {
       const failed = nightOn(suite, undefined, (seen) =>
         seen.replaceAll(`standby="true" standby_onfail="false"`, `standby="true" standby_onfail="true"`),

@@ -115,3 +115,9 @@ def test_no_failure_is_reported_whose_on_fail_nobody_has_asked_for(node, on_fail
 )
 def test_a_crash_is_cleared_after_its_stop_and_a_failed_start_never(node, role, count, events):
     assert node.monitor(dovecot=role, attributes={"fail-count-dovecot#asyncmon_0": count}) == events
+
+
+@pytest.mark.parametrize("unit, events", [("deactivating", ""), ("activating", ""), ("failed", "--cleanup dovecot")])
+def test_no_crash_is_cleared_while_a_failed_unit_of_its_group_starts_or_stops(node, unit, events):
+    attributes = {"fail-count-dovecot#asyncmon_0": "1", "fail-count-mx#stop_0": "INFINITY"}
+    assert node.monitor(configuration=LATER, dovecot="Stopped", unit=unit, attributes=attributes) == events

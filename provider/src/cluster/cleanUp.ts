@@ -1,6 +1,8 @@
 /** Clears the failures that Pacemaker has recorded for a resource. */
+import { clonedPrimitives } from "../model/cib";
 import { withNodeFailover, runClusterCommand } from "./nodes/nodeSet";
 import { observeRecent, type ClusterReader } from "./cibReader";
+import { awaitSettledUnits } from "./systemd/settledUnits";
 
 export const crmResource = "/usr/sbin/crm_resource";
 
@@ -20,7 +22,7 @@ async function clearHistory(
   id: string,
   node: string | undefined,
 ): Promise<void> {
-  const { cib } = await observeRecent(session);
+  const { cib, status } = await observeRecent(session);
   const primitive = cib.primitives.get(id);
   // Without --force, cleaning up a group member cleans up the whole group, which could then move back to a node where
   // another member has failed.
@@ -28,6 +30,17 @@ async function clearHistory(
   // Without --force, `crm_resource --refresh` deletes a clone's operation history once for each instance. Pacemaker may
   // already be starting the resource when a later deletion arrives, and that start then fails.
   const isForced = isGroupMember || verb === "--refresh";
+  const ids = isForced ? [id] : clonedPrimitives(cib, primitive?.group ?? id);
+  await awaitSettledUnits(session, status, ({ nodes, failures }) =>
+    ids
+      .flatMap((one) => nodes.map(({ name }) => ({ id: one, node: name })))
+      .filter((one) => node === undefined || one.node === node)
+      // A cleanup leaves the history alone on a node where it has no failure.
+      .filter(
+        (one) =>
+          verb === "--refresh" || failures.some((failure) => failure.resource === one.id && failure.node === one.node),
+      ),
+  );
   await withNodeFailover(session, (clusterNode) =>
     runClusterCommand(
       clusterNode,

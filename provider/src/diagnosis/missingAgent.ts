@@ -1,10 +1,11 @@
 /** Detects software that is missing on a node. The probe reports it, but crm_mon lists no failure for it. */
 import { isPackageAgent } from "../model/healthCheck";
 import { nodesWithoutAgent } from "../model/history";
-import { joinWithAnd, pcsCommandFor } from "./causes/evidence";
+import { joinWithAnd } from "./causes/evidence";
 import type { ClusterInspection } from "./inspectCluster";
 import { pastOperationsOf } from "./operationHistory";
-import { commandRemedy, inlineRemedy, type Diagnostic } from "./diagnostic";
+import { inlineRemedy, type Diagnostic } from "./diagnostic";
+import { clearHistoryRemedy } from "./causes/clearHistory";
 
 /** The remedy for a node that lacks an agent of this package. The installation has Pacemaker probe the resource again. */
 export const installAgentsRemedy = inlineRemedy(
@@ -39,6 +40,6 @@ export function diagnoseNotInstalled(
     text:
       `${id} needs something that is missing on ${joinWithAnd(affected)} (not installed, exit code 5); install it, ` +
       `then have Pacemaker probe the resource again`,
-    remedy: commandRemedy(`${pcsCommandFor(inspection.evidence.placement, id)} refresh ${id}`, ""),
+    remedy: clearHistoryRemedy(inspection.evidence.placement, "refresh", id, ""),
   };
 }

@@ -1,21 +1,15 @@
 /** Ranks the findings about a resource that is not running, and separates causes from mere observations. */
 import { failureDiagnostic, diagnoseFailures, type Findings } from "./explain";
-import { joinWithAnd, implicitResourcesOf, pcsCommandFor, usableNodes, type Evidence } from "./causes/evidence";
+import { joinWithAnd, implicitResourcesOf, usableNodes, type Evidence } from "./causes/evidence";
 import { findReasonsNotPromoted, diagnoseUnusableNodes } from "./causes/notStarted";
 import { diagnoseMultipleActiveBlock } from "./causes/settings";
-import {
-  commandRemedy,
-  diagnosticKey,
-  subjectIs,
-  uniqueDiagnostics,
-  withoutRemedy,
-  type Diagnostic,
-} from "./diagnostic";
+import { diagnosticKey, subjectIs, uniqueDiagnostics, withoutRemedy, type Diagnostic } from "./diagnostic";
 import type { ClusterInspection } from "./inspectCluster";
 import { resourceAndAncestors } from "../model/placement";
 import { listedFailuresOf } from "./operationHistory";
 import { diagnoseNotInstalled } from "./missingAgent";
 import { isMultipleActive, diagnoseOnOfflineNode, onlineLocationsOf } from "./locations";
+import { clearHistoryRemedy } from "./causes/clearHistory";
 
 export interface RankedCauses {
   /** The causes, the most likely first. */
@@ -137,7 +131,7 @@ function suggestCleanup(inspection: ClusterInspection, primitives: readonly stri
     code: "cleanup-needed",
     subject: id,
     text: "once that is fixed, Pacemaker tries again after the failures are cleared",
-    remedy: commandRemedy(`${pcsCommandFor(evidence.placement, id)} cleanup ${id}`, "to clear them"),
+    remedy: clearHistoryRemedy(evidence.placement, "cleanup", id, "to clear them"),
   }));
 }
 

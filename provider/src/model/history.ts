@@ -48,6 +48,35 @@ export function parseOperationHistory(text: string): PastOperation[] {
 /** PCMK_OCF_UNKNOWN: the exit code that is recorded while an operation is still running. */
 const pendingExitCode = 193;
 
+export const isPending = ({ exitCode }: PastOperation): boolean => exitCode === pendingExitCode;
+
+/** A start or a stop of a systemd unit that is in progress, or a stop that has failed and so may still go on. */
+export interface UnsettledUnit extends PastOperation {
+  readonly unit: string;
+  /** Whether the resource has a recorded failure on this node. */
+  readonly hasFailed: boolean;
+}
+
+/** Returns the unsettled units of the nodes that have not left the cluster. */
+export function readUnsettledUnits(root: XmlElement): UnsettledUnit[] {
+  return children(child(root, "status"), "node_state")
+    .filter(({ attributes }) => attributes.crmd !== "offline" && attributes.crmd !== "0")
+    .flatMap((state) =>
+      children(child(child(state, "lrm"), "lrm_resources"), "lrm_resource")
+        .filter(({ attributes }) => attributes.class === "systemd")
+        .flatMap((resource) => {
+          const operations = children(resource, "lrm_rsc_op").map((operation) =>
+            parseHistoryEntry(state.attributes.uname ?? "", resource, operation),
+          );
+          const hasFailed = operations.some(({ isFailure }) => isFailure);
+          return operations
+            .filter((one) => !one.isFailure)
+            .filter((one) => (one.task === "stop" && one.exitCode !== 0) || (one.task === "start" && isPending(one)))
+            .map((one) => ({ ...one, unit: resource.attributes.type ?? "", hasFailed }));
+        }),
+    );
+}
+
 /** Whether the node has recorded the result of any operation on the resource, such as a probe. */
 export function hasFinishedOperation(history: readonly PastOperation[], resource: string, node: string): boolean {
   return history.some(

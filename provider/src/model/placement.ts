@@ -2,7 +2,7 @@
 import { withoutOverriddenProperties } from "./propertyNames";
 import { child, children, parseXml, type XmlElement } from "./xml";
 import { indexConfiguration } from "./attributes";
-import { readOperationHistory } from "./history";
+import { readOperationHistory, readUnsettledUnits, type UnsettledUnit } from "./history";
 import { createMemo, indexBy, type Lookup, type Memo } from "./lookup";
 import { sortByPrecedence, parseScore } from "./score";
 import { parseBoolean } from "./values";
@@ -63,6 +63,7 @@ export interface Placement {
    * nowhere until the failure is cleaned up.
    */
   readonly misconfigured: ReadonlySet<string>;
+  readonly unsettledUnits: readonly UnsettledUnit[];
   /** The elements of the configuration by id, used to resolve `id-ref` attributes and templates. */
   readonly byId: ReadonlyMap<string, XmlElement>;
   /** Maps the id of each tag to the ids that the tag lists. */
@@ -103,6 +104,7 @@ export function parsePlacement(text: string): Placement {
         .filter(({ exitCode }) => exitCode === notConfiguredExitCode)
         .map(({ resource }) => resource),
     ),
+    unsettledUnits: readUnsettledUnits(root),
     tags: new Map(
       children(child(configuration, "tags"), "tag").map((tag) => [
         tag.attributes.id ?? "",

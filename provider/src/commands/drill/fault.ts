@@ -77,7 +77,7 @@ export const rejoinScript = (target: FaultTarget): string =>
 
 /**
  * Waits up to 20 s until the cluster has no actions left. In hot standby the address moves before the failed service has
- * stopped. A cleanup would cancel that stop, and Pacemaker 3.0 would then wait for the timeout of the following probe.
+ * stopped. A cleanup would cancel that stop, and Pacemaker would then wait for the timeout of the following probe.
  */
 const awaitIdleCommand = (scale: TimeoutScale): string =>
   `(crm_resource --wait --timeout ${scaleLimit(scale, 20)}s 2>/dev/null || true)`;
@@ -87,9 +87,10 @@ export const awaitIdleScript = (scale: TimeoutScale): string => `${prelude}${awa
 
 /**
  * Returns the command that cleans up the service's failure on the node. The failure could otherwise keep the service
- * stopped or off that node.
+ * stopped or off that node. If the unit still starts or stops after the wait, the command leaves the failure, and the
+ * drill cleans it up after the recovery.
  */
-function cleanupFailureCommand({ node, service = "", isMember, timeoutFactor }: FaultTarget): string {
+function cleanupFailureCommand({ node, unit, service = "", isMember, timeoutFactor }: FaultTarget): string {
   const cleanup = [
     "crm_resource",
     "--cleanup",
@@ -99,7 +100,8 @@ function cleanupFailureCommand({ node, service = "", isMember, timeoutFactor }: 
     node,
     ...(isMember ? ["--force"] : []),
   ];
-  return `${awaitIdleCommand({ timeoutFactor })} && ${quoteArgv(cleanup)}`;
+  const state = quoteArgv(["systemctl", "show", "--property=ActiveState", "--", `${unit}.service`]);
+  return `${awaitIdleCommand({ timeoutFactor })} && (${state} | grep -q activating || ${quoteArgv(cleanup)})`;
 }
 
 /** Returns the command that deletes the node attribute with which a health check bans a node. */

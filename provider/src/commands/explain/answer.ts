@@ -3,13 +3,7 @@ import { failureDiagnostic, collectFindings } from "../../diagnosis/explain";
 import type { UnmanagedService } from "../../remotePostfix/unmanaged";
 import type { SmtpProbe } from "../../remotePostfix/intake";
 import { failCountCauses } from "../../diagnosis/causes/capacity";
-import {
-  joinWithAnd,
-  runnablePartsOf,
-  pcsCommandFor,
-  placementSubjectsOf,
-  usableNodes,
-} from "../../diagnosis/causes/evidence";
+import { joinWithAnd, runnablePartsOf, placementSubjectsOf, usableNodes } from "../../diagnosis/causes/evidence";
 import { findPreferences } from "../../diagnosis/causes/location";
 import { diagnoseIdleNode, diagnoseOtherNodes } from "../../diagnosis/causes/otherNodes";
 import { lacksPromotion } from "../../diagnosis/causes/promotion";
@@ -45,6 +39,7 @@ import { diagnoseUnguardedNodes } from "../../diagnosis/unguardedNodes";
 import { findStackMembers } from "../../postfix/stacks";
 import { formatTimestamp } from "../format/time";
 import { diagnoseFencing } from "../../diagnosis/fencing";
+import { clearHistoryRemedy } from "../../diagnosis/causes/clearHistory";
 
 /** The state of one resource, and the causes of that state. */
 export interface Answer<Cause = Diagnostic> {
@@ -308,7 +303,7 @@ function pastFailureRemarks(inspection: ClusterInspection, running: readonly str
       ...diagnostic,
       code: "past-failure",
       text: `${time}${formatDiagnostic(diagnostic)}; ${runsAgain(node) ? `it is running again${failbackWarning}` : "it is not running there now"}`,
-      remedy: commandRemedy(`${pcsCommandFor(evidence.placement, resource)} cleanup ${resource}`, ""),
+      remedy: clearHistoryRemedy(evidence.placement, "cleanup", resource, ""),
     };
   });
 }

@@ -4,8 +4,9 @@ import { resolveMeta } from "../../model/inherited";
 import { isTrue, primitivesIn } from "../../model/placement";
 import { infinityScore, formatScore, parseScore } from "../../model/score";
 import { children } from "../../model/xml";
-import { joinWithAnd, pcsCommandFor, outermostResourceOf, type Evidence, type NodeCause } from "./evidence";
-import { commandRemedy, inlineRemedy, subjectIs, type Diagnostic } from "../diagnostic";
+import { joinWithAnd, outermostResourceOf, type Evidence, type NodeCause } from "./evidence";
+import { inlineRemedy, subjectIs, type Diagnostic } from "../diagnostic";
+import { clearHistoryRemedy } from "./clearHistory";
 
 /** Returns the nodes whose `#health` attributes add up to a negative score under the `node-health-strategy`. */
 export function nodeHealthCauses(evidence: Evidence, id: string): NodeCause[] {
@@ -54,7 +55,7 @@ export function diagnoseMisconfiguration({ placement }: Evidence, id: string): D
       `not started on any node, because its agent reports invalid parameters (exit code 6); once they are fixed, Pacemaker tries again ` +
         `after the failure is cleared`,
     ),
-    remedy: commandRemedy(`${pcsCommandFor(placement, id)} cleanup ${id}`, "to clear it"),
+    remedy: clearHistoryRemedy(placement, "cleanup", id, "to clear it"),
   };
 }
 
@@ -80,7 +81,7 @@ export function failCountCauses({ placement, now }: Evidence, subjects: readonly
               `excluded from ${joinWithAnd(nodes)} because it failed there (fail-count ${formatScore(count)}` +
                 `${threshold < infinityScore ? `, migration-threshold ${threshold}` : ""})`,
             ),
-            remedy: commandRemedy(`${pcsCommandFor(placement, id)} cleanup ${id}`, "to clear the failures"),
+            remedy: clearHistoryRemedy(placement, "cleanup", id, "to clear the failures"),
           }),
         };
       });

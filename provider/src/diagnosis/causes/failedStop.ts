@@ -17,17 +17,16 @@ export function findFailedUnitStops({ resources, failures }: ClusterStatus, id: 
   const resource = resources.get(id);
   const unit = resource?.blocked ? unitOfAgent(resource.agent) : undefined;
   if (!resource || unit === undefined) return [];
-  const quoted = quoteArgv([unit]);
   return resource.nodes
     .filter((node) => failures.some((one) => one.resource === id && one.node === node && one.task === "stop"))
-    .map((node) => ({
-      id,
-      node,
-      unit,
-      // "stop" waits until the unit has ended. The probe of a unit that is still stopping gets no result for minutes.
-      // "kill" fails if the unit has ended already, so the commands are not joined by "&&".
-      command: `systemctl kill --signal=KILL ${quoted}; systemctl stop ${quoted}; pcs resource cleanup ${id} node=${node}`,
-    }));
+    .map((node) => ({ id, node, unit, command: killAndCleanUpCommand(id, node, unit) }));
+}
+
+export function killAndCleanUpCommand(id: string, node: string, unit: string): string {
+  const quoted = quoteArgv([unit]);
+  // "stop" waits until the unit has ended. The probe of a unit that is still stopping gets no result for minutes.
+  // "kill" fails if the unit has ended already, so the commands are not joined by "&&".
+  return `systemctl kill --signal=KILL ${quoted}; systemctl stop ${quoted}; pcs resource cleanup ${id} node=${node}`;
 }
 
 export function failedStopDiagnostic({ id, node, command }: FailedUnitStop): Diagnostic {

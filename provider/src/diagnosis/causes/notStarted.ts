@@ -40,6 +40,7 @@ import {
   type Diagnostic,
 } from "../diagnostic";
 import { groupEntries } from "../../common/groups";
+import { clearHistoryRemedy } from "./clearHistory";
 
 /**
  * Diagnoses why Pacemaker does not start the resources. A cause that excludes only some nodes is reported only if no
@@ -258,7 +259,7 @@ export function diagnoseUnusableNodes({ placement, simulated }: Evidence): Diagn
       return {
         code: "node-standby-on-fail",
         ...subjectIs(name, "in standby after a failure (on-fail=standby)"),
-        remedy: commandRemedy("pcs resource cleanup"),
+        remedy: clearHistoryRemedy(placement, "cleanup", undefined),
       };
     if (node.shutdown) return { code: "node-shutdown", ...subjectIs(name, "being shut down") };
     if (!node.pending) return [];

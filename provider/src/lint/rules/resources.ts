@@ -22,6 +22,7 @@ import {
 } from "../evidence";
 import { healthCheckDetectionMs } from "./healthCheck";
 import { colocatedSets, hasPreferredNode } from "../links";
+import { clearHistoryRemedy } from "../../diagnosis/causes/clearHistory";
 
 export const resourceRules = {
   "no-stickiness": (evidence) => {
@@ -89,11 +90,11 @@ export const resourceRules = {
       const [stop] = findFailedUnitStops(evidence.status, id);
       if (stop)
         return { object: id, why: `${failedStopDiagnostic(stop).text}.`, command: stop.command, on: [stop.node] };
-      return {
-        object: id,
-        why: `It cannot move to ${names}, because it has failed there before (fail-count ${counts.join(", ")}).`,
-        command: `pcs resource cleanup ${id}`,
-      };
+      const why = `It cannot move to ${names}, because it has failed there before (fail-count ${counts.join(", ")})`;
+      const { isInline, text } = clearHistoryRemedy(placement, "cleanup", id);
+      return isInline
+        ? { object: id, why: `${why}${text}.` }
+        : { object: id, why: `${why}.`, command: `pcs resource cleanup ${id}` };
     });
   },
 

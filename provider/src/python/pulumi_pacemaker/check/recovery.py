@@ -38,6 +38,16 @@ def awaiting_retry(status: cluster.Status, service: str, node: str) -> Set[str]:
             return False
         return 0 < int(threshold) <= sum(map(int, counts)) < cluster.INFINITY
 
-    crashed = set(filter(awaits_retry, companions.find(status.cib, service) | {service}))
+    related = companions.find(status.cib, service) | {service}
+    crashed = set(filter(awaits_retry, related))
     # A cleanup before the stop would find a hung service active, and leave it so.
-    return set() if any(status.on_node(one, node) for one in crashed) else crashed
+    if not crashed or any(status.on_node(one, node) for one in crashed):
+        return set()
+    # The cleanup of a member also has Pacemaker probe the other failed members of its group.
+    failed = [one for one in related if status.fail_counts(one, node)]
+    return set() if any(is_changing(status.unit_of(one)) for one in failed) else crashed
+
+
+def is_changing(unit: str) -> bool:
+    """Before Pacemaker 3.0.1, the probe of a unit that starts or stops gets no result, and stalls the whole cluster."""
+    return bool(unit) and b"activating" in cluster.run(["systemctl", "show", "--property=ActiveState", "--", unit])
