@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { diagnoseFencing } from "../../provider/src/diagnosis/fencing";
 import { parseSimulatedStatus } from "../../provider/src/model/simulatedStatus";
 import { parseStatus } from "../../provider/src/model/status";
-import { device, evidence, primitive, type Given } from "../lint/given";
+import { bans, device, evidence, levels, primitive, type Given } from "../lint/given";
 
 /** @param more further elements of crm_mon's output */
 function remarks(given: Given, more = "", unclean = "") {
@@ -46,8 +46,8 @@ test("a disabled device and an unknown plug are reported", () => {
 });
 
 test("a fencing level needs all its devices", () => {
-  const withLevels = (...levels: string[]) => {
-    const xml = levels.map(
+  const withLevels = (...lists: string[]) => {
+    const xml = lists.map(
       (devices, index) =>
         `<fencing-level id="l${index}" index="${index + 1}" target-pattern="3$" devices="${devices}"/>`,
     );
@@ -58,6 +58,46 @@ test("a fencing level needs all its devices", () => {
   };
   assert.match(withLevels("power,bmc"), /^node-03 .* bmc has failed$/);
   assert.equal(withLevels("bmc", "power"), "");
+});
+
+test("a device counts only if another node that is online may run it", () => {
+  const banned = (...nodes: string[]) => ({ resources: two + bmc(), constraints: bans("bmc", ...nodes) });
+  assert.equal(
+    remarks(banned("node-01", "node-02")),
+    "node-03 could not be fenced now, because no other node may run bmc",
+  );
+  assert.match(
+    remarks({ ...banned("node-01", "node-02"), properties: watchdog }),
+    /^node-03 could be fenced only by its watchdog/,
+  );
+  assert.equal(remarks(banned("node-01", "node-03")), "");
+  assert.match(remarks(banned("node-01"), "", "node-02"), /^node-03 .* no other node that may run bmc is online$/m);
+});
+
+test("the watchdog counts only in the last level, and only if the cluster has one", () => {
+  const withLevels = (properties: Record<string, string>, ...lists: string[]) =>
+    remarks({ resources: two + bmc(), properties, more: levels(...lists) }, failure);
+  assert.equal(withLevels(watchdog, "watchdog"), "");
+  assert.match(
+    withLevels(watchdog, "bmc", "watchdog"),
+    /^node-03 could be fenced only by its watchdog now, because bmc has failed$/,
+  );
+  assert.match(
+    withLevels(watchdog, "watchdog", "bmc"),
+    /^node-03 could not be fenced now, because Pacemaker skips the watchdog/,
+  );
+  assert.match(
+    withLevels({}, "watchdog"),
+    /^node-03 could not be fenced now, because the device watchdog does not work for it$/,
+  );
+});
+
+test("a device that misuses the watchdog's agent fences no node", () => {
+  const resources = two + primitive("wd", "stonith:fence_watchdog");
+  assert.match(
+    remarks({ resources }),
+    /^node-03 could not be fenced now, because Pacemaker does not accept the device wd$/,
+  );
 });
 
 test("a failed fencing counts until one succeeds", () => {

@@ -7,6 +7,12 @@ const map = { ip: "bmc", pcmk_host_map: "a:1;b:2" };
 const bmc = (node: string, options: Record<string, string>) =>
   described("ipmilan", { pcmk_host_list: node, ...options }, node);
 
+/** Returns a device for the node a and one for b, which differ in the last options. */
+const pair = (agent: string, common: Record<string, string>, ofB: Record<string, string>): DescribedDevice[] => [
+  described(agent, { pcmk_host_map: "a:1", ...common }, "a"),
+  described(agent, { pcmk_host_map: "b:1", ...common, ...ofB }, "b"),
+];
+
 const cases: [name: string, devices: DescribedDevice[], shared: string][] = [
   ["a BMC with plugs", [described("ipmilan", map)], "a,b"],
   ["a BMC that names no node", [described("ipmilan", { ip: "bmc" })], "a,b,c"],
@@ -26,6 +32,23 @@ const cases: [name: string, devices: DescribedDevice[], shared: string][] = [
   ["plugs that overlap", [described("apc_snmp", { pcmk_host_map: "A:1,2;b:3;c:2,4" })], "a,c"],
   ["a fixed plug", [described("apc_snmp", { ...map, plug: "1" })], "a,b"],
   ["no host argument", [described("apc_snmp", { ...map, pcmk_host_argument: "none" })], "a,b"],
+  ["one id of a Proxmox machine", [described("pve", { ip: "pve", pcmk_host_map: "a:100;b:100;c:101" })], "a,b"],
+  ["one id on two Proxmox nodes", pair("pve", { ip: "pve", pve_node: "x" }, { pve_node: "y" }), "a,b"],
+  ["one id in two Proxmox clusters", pair("pve", { ip: "1" }, { ip: "2" }), ""],
+  ["delays that are declared as text", pair("virt", {}, { delay: "5", timeout: "60" }), "a,b"],
+  ["one name on two hypervisors", pair("virt", { ipaddr: "1" }, { ipaddr: "2" }), ""],
+  ["one name in two accounts", pair("openstack", { username: "x" }, { username: "y" }), ""],
+  ["a fixed UUID", [described("openstack", { pcmk_host_map: "a:1;b:2", uuid: "1" })], "a,b"],
+  ["fence_vmware with plugs", [described("vmware", map)], ""],
+  ["fence_powerman with plugs", [described("powerman", { ip: "server" })], ""],
+  ["fence_vmware with one plug", [described("vmware", { ip: "esx", pcmk_host_map: "a:1;b:1" })], "a,b"],
+  ["fence_crosslink with plugs", [described("crosslink", { crosscableip: "1", pcmk_host_map: "a:1;b:2" })], "a,b"],
+  ["two logins to one BMC", pair("ipmilan", { ip: "1" }, { username: "x", password: "y", lanplus: "1" }), "a,b"],
+  ["a verbose copy", pair("ipmilan", { ip: "1" }, { verbose: "1" }), "a,b"],
+  ["a default that is written out", pair("ipmilan", { ip: "1" }, { ipport: "623" }), "a,b"],
+  ["the old name of the address", [bmc("a", { ip: "1" }), bmc("b", { ipaddr: "1" })], "a,b"],
+  ["a BMC's address as a plug", [bmc("a", { ip: "1" }), bmc("b", { plug: "1", port_as_ip: "1" })], "a,b"],
+  ["two machines behind one BMC", pair("ipmilan", { ip: "1" }, { target: "0x82" }), ""],
   ["a shared disk", [described("scsi", { plug: "1" })], ""],
   ["kdump", [described("kdump", { pcmk_host_argument: "none" })], ""],
 ];

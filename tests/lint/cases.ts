@@ -1,6 +1,6 @@
 /** For each rule: clusters in which it finds something, with what that is about, and what ends it; and some that only look like it. */
-import { address, device, meta, postfix, primitive, unit, type Case, type Given } from "./given";
 import { fencingCases } from "./fencingCases";
+import { address, bans, device, levels, meta, postfix, primitive, unit, type Case, type Given } from "./given";
 import { described } from "../fencing/devices";
 
 const web = (values?: Record<string, string>): string => primitive("web", "systemd:nginx", values ? { values } : {});
@@ -60,6 +60,9 @@ const tried = (
   ],
 });
 const plugs = { pcmk_host_map: "node-01:1;node-02:2" };
+const bmc = primitive("bmc", "stonith:fence_ipmilan", { options: { pcmk_host_list: "node-03" } });
+const spare = primitive("spare", "stonith:fence_lab");
+const watchdog = { "have-watchdog": "true", "stonith-watchdog-timeout": "30s" };
 
 const dkim = primitive("dkim", "systemd:opendkim");
 const signedBy = (members: string): Given => ({
@@ -127,6 +130,43 @@ export const cases: Readonly<Record<string, Case>> = {
       tried("apc_snmp", {}, { code: 1 }),
       tried("apc_snmp", plugs, { code: 1, isRoot: false }),
     ],
+  },
+  "banned-device": {
+    has: [
+      ["bmc", undefined, { resources: bmc, constraints: bans("bmc", "node-01", "node-02") }],
+      ["bmc", undefined, { resources: bmc + device(), constraints: bans("bmc", "node-01", "node-02", "node-03") }],
+      ["power", undefined, { constraints: bans("power", "node-01", "node-02") }],
+      ["power", undefined, { properties: { "symmetric-cluster": "false" } }],
+      [
+        "power",
+        undefined,
+        { resources: device() + spare, constraints: bans("power", "node-01", "node-02"), more: levels("power") },
+      ],
+    ],
+    hasNot: [
+      { resources: bmc, constraints: bans("bmc", "node-02", "node-03") },
+      { count: 2, resources: device() + spare, constraints: bans("power", "node-01") + bans("spare", "node-02") },
+      { count: 1 },
+      { properties: unfenced, constraints: bans("power", "node-01", "node-02") },
+    ],
+  },
+  "watchdog-device": {
+    has: [
+      ["wd", undefined, { resources: primitive("wd", "stonith:fence_watchdog") }],
+      ["watchdog", undefined, { resources: primitive("watchdog", "stonith:fence_lab") }],
+    ],
+    hasNot: [
+      { resources: primitive("watchdog", "stonith:fence_watchdog") },
+      { resources: primitive("watchdog", "systemd:watchdog") },
+    ],
+  },
+  "watchdog-level": {
+    has: [
+      ["l2", undefined, { more: levels("power", "watchdog") }],
+      ["l1", undefined, { properties: watchdog, more: levels("watchdog", "power") }],
+      ["l1", undefined, { properties: watchdog, more: levels("power,watchdog") }],
+    ],
+    hasNot: [{ properties: watchdog, more: levels("power", "watchdog") }, { more: levels("power") }],
   },
   "quorum-ignored": {
     has: [

@@ -75,6 +75,17 @@ export const address = (id: string, ip: string, options: Record<string, string> 
 export const device = (options: Record<string, string> = {}): string =>
   primitive("power", "stonith:fence_lab", { options });
 
+/** Constraints that keep a resource from these nodes. */
+export const bans = (id: string, ...nodes: string[]): string =>
+  nodes.map((node) => `<rsc_location id="${id}-${node}" rsc="${id}" node="${node}" score="-INFINITY"/>`).join("");
+
+/** The fencing levels l1, l2 and so on of node-03, each with its devices. */
+export const levels = (...devices: string[]): string =>
+  `<fencing-topology>${devices
+    .map((one, index) => `<fencing-level id="l${index + 1}" index="${index + 1}" target="node-03" devices="${one}"/>`)
+    .toReversed()
+    .join("")}</fencing-topology>`;
+
 export function evidence(given: Given): LintEvidence {
   const { active = {}, nodes = {}, count = 3, quorumFlags, nodesWithoutDeviceVote } = given;
   const names = Array.from({ length: count }, (_, index) => `node-0${index + 1}`);

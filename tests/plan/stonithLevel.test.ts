@@ -99,6 +99,18 @@ describe("a fencing level", () => {
     assert.equal(planFencingLevel(remote, level, undefined, false, () => false).length, 1);
   });
 
+  test("may have the watchdog as its only device, in a cluster that waits for watchdogs", () => {
+    const timeout = `<nvpair id="timeout" name="stonith-watchdog-timeout" value="30s"/>`;
+    const waiting = parseCib(cib.text.replace("</cluster_property_set>", `${timeout}</cluster_property_set>`));
+    const planned = (...devices: string[]) =>
+      planFencingLevel(waiting, { ...declared, level: 2, devices }, undefined, false, () => false).map((command) =>
+        command.join(" "),
+      );
+    assert.deepEqual(planned("watchdog"), [written("ours", `target="one" index="2" devices="watchdog"`)]);
+    assert.throws(() => planned("a", "watchdog"), /Give "watchdog" a level of its own, after all others/);
+    assert.throws(() => plan({ level: 2, devices: ["watchdog"] }), /Give the Cluster the input "watchdog"/);
+  });
+
   test("continues without a device that is deleted through XML", () => {
     const [change] = deletePrimitiveByXPathCommands(cib, "b");
     assert.match(change!.at(-1)!, /<fencing-level id="fl-one-1" devices="a"\/>/);

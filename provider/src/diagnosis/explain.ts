@@ -6,7 +6,8 @@ import { indexByResource } from "../model/lookup";
 import { parsePlacement } from "../model/placement";
 import { diagnoseAbsentNodes, diagnoseCluster } from "./causes/clusterState";
 import type { ClusterStatus, FailureStatus, ResourceStatus } from "../model/status";
-import { configuredIdOf, pcsCommandFor, type ConfigurationEvidence, type Evidence } from "./causes/evidence";
+import type { ConfigurationEvidence } from "../model/locations";
+import { configuredIdOf, pcsCommandFor, type Evidence } from "./causes/evidence";
 import { failedStopDiagnostic, findFailedUnitStops } from "./causes/failedStop";
 import { findReasonsNotStarted } from "./causes/notStarted";
 import {

@@ -1,8 +1,17 @@
 /** Finds the nodes that could not be fenced now. It uses only what Pacemaker knows, and logs in to no device. */
+import { fencingNodesOf } from "../fencing/agents";
 import { readUnfencedNodes } from "../marks/unfenced";
-import { enabledFencingDevices, fencingDevices, isFencedByWatchdog, mayFence } from "../model/fencing";
+import { nodesThatMayRun } from "../model/devicePlacement";
+import {
+  enabledFencingDevices,
+  fencingDevices,
+  isFencedByWatchdog,
+  mayFence,
+  misusesWatchdogName,
+  watchdogId,
+} from "../model/fencing";
 import { findProperty } from "../model/propertyNames";
-import { readFencingLevels, type FencingLevelInCib } from "../plan/stonithLevel";
+import { levelsOf } from "../plan/stonithLevel";
 import { diagnoseUnusableNodes } from "./causes/notStarted";
 import { commandRemedy, inlineRemedy, type Diagnostic, type Remedy } from "./diagnostic";
 import type { ClusterInspection } from "./inspectCluster";
@@ -11,6 +20,8 @@ import type { ClusterInspection } from "./inspectCluster";
 const defaultMaxAttempts = 10;
 
 const lintCommand = "npx pulumi-pacemaker lint";
+
+const lintRemedy: Remedy = inlineRemedy([lintCommand], (lint) => `: ${lint} says what to change`);
 
 export function diagnoseFencing(inspection: ClusterInspection): Diagnostic[] {
   const { status, evidence } = inspection;
@@ -58,16 +69,28 @@ interface Obstacle {
   readonly remedy?: Remedy;
 }
 
-/** A node needs one device that works, or with a topology, one level of which all devices work. */
+/**
+ * A node needs one device that works, or with a topology, one level of which all devices work. Its watchdog comes after
+ * them, but with a topology only if the last level names it.
+ */
 function diagnoseDevices(inspection: ClusterInspection, node: string): Diagnostic[] {
   const { cib, evidence } = inspection;
   const devices = fencingDevices(cib);
-  const levels = levelsOf(inspection, node).map((level) => level.devices);
-  const choices = levels.length > 0 ? levels : devices.filter((one) => mayFence(one, node)).map(({ id }) => [id]);
-  const hasWatchdog = isFencedByWatchdog(evidence.placement) && levels.length === 0;
+  const levels = levelsOf(cib, evidence.placement, node).map((level) => level.devices);
+  const endsWithWatchdog = levels.length === 0 || levels.at(-1)![0] === watchdogId;
+  const hasWatchdog = endsWithWatchdog && hasOwnWatchdog(inspection, node);
+  const named = devices.filter((one) => mayFence(one, node)).map(({ id }) => [id]);
+  const choices = (levels.length > 0 ? levels : named).filter(([first]) => !(hasWatchdog && first === watchdogId));
   // `diagnoseCluster` reports a cluster without any device.
   if (choices.length === 0 && (hasWatchdog || devices.length === 0)) return [];
-  const obstacles = choices.map((ids) => ids.flatMap((id) => findObstacle(inspection, id, node) ?? []));
+  const obstacles = choices.map((ids) =>
+    ids.flatMap((id) => {
+      const isLast = levels.length === 0 || ids === levels.at(-1);
+      return (
+        (id === watchdogId ? findWatchdogObstacle(inspection, node, isLast) : findObstacle(inspection, id, node)) ?? []
+      );
+    }),
+  );
   if (obstacles.some((found) => found.length === 0)) return [];
   const unnamed: Obstacle = { text: `no fencing device names it. Add it to "hosts" of a StonithDevice` };
   return (choices.length > 0 ? obstacles.flat() : [unnamed]).map((obstacle, index) => ({
@@ -80,33 +103,47 @@ function diagnoseDevices(inspection: ClusterInspection, node: string): Diagnosti
   }));
 }
 
-/** Levels that name the node take precedence over those that match it. */
-function levelsOf({ cib, evidence }: ClusterInspection, node: string): FencingLevelInCib[] {
-  const levels = readFencingLevels(cib);
-  const named = levels.filter(({ target }) => "node" in target && target.node === node);
-  if (named.length > 0) return named;
-  const attributes = evidence.placement.nodes.find(({ name }) => name === node)?.attributes;
-  return levels.filter(({ target }) => {
-    if ("pattern" in target) return matches(target.pattern, node);
-    return "attribute" in target && attributes?.get(target.attribute)?.value === target.value;
-  });
+/** A device with the id "watchdog" limits fencing by watchdog to the nodes that it names. */
+function hasOwnWatchdog({ cib, evidence: { placement, now } }: ClusterInspection, node: string): boolean {
+  const device = enabledFencingDevices(cib, placement, now).find(({ id }) => id === watchdogId);
+  return isFencedByWatchdog(placement) && (!device || (!misusesWatchdogName(device) && mayFence(device, node)));
 }
 
-function matches(pattern: string, node: string): boolean {
-  try {
-    return new RegExp(pattern).test(node);
-  } catch {
-    return false;
-  }
+function findWatchdogObstacle(inspection: ClusterInspection, node: string, isLast: boolean): Obstacle | undefined {
+  if (!hasOwnWatchdog(inspection, node))
+    return { text: "the device watchdog does not work for it", remedy: lintRemedy };
+  return isLast ? undefined : { text: "Pacemaker skips the watchdog in any level but the last", remedy: lintRemedy };
+}
+
+/** A lost node cannot run the device that would switch it off. */
+function findPlacementObstacle(
+  { cib, status, evidence }: ClusterInspection,
+  id: string,
+  node: string,
+): Obstacle | undefined {
+  const others = nodesThatMayRun(cib, evidence, id).filter((other) => other !== node);
+  if (others.length === 0)
+    return {
+      text: `no other node may run ${id}`,
+      remedy: commandRemedy("pcs constraint location config", "to see why"),
+    };
+  const online = fencingNodesOf(status).filter((other) => other !== node);
+  // If no other node is online, the device is not the cause.
+  if (online.length === 0 || others.some((other) => online.includes(other))) return undefined;
+  return { text: `no other node that may run ${id} is online` };
 }
 
 /** Pacemaker also uses a device that is stopped, so only one that has failed counts. */
-function findObstacle({ cib, status, evidence }: ClusterInspection, id: string, node: string): Obstacle | undefined {
+function findObstacle(inspection: ClusterInspection, id: string, node: string): Obstacle | undefined {
+  const { cib, status, evidence } = inspection;
   const device = cib.primitives.get(id);
-  if (!device) return id === "watchdog" ? undefined : { text: `its fencing level needs ${id}, which does not exist` };
+  if (!device) return { text: `its fencing level needs ${id}, which does not exist` };
   if (!mayFence(device, node)) return { text: `its fencing level needs ${id}, which does not name it` };
   if (!enabledFencingDevices(cib, evidence.placement, evidence.now).includes(device))
     return { text: `${id} is disabled`, remedy: commandRemedy(`pcs stonith enable ${id}`) };
+  if (misusesWatchdogName(device)) return { text: `Pacemaker does not accept the device ${id}`, remedy: lintRemedy };
+  const misplaced = findPlacementObstacle(inspection, id, node);
+  if (misplaced) return misplaced;
   if (readUnfencedNodes(cib, id).includes(node))
     return {
       text: `${id} did not report its power as on in the last update`,

@@ -7,12 +7,12 @@ import { queryNodes } from "../cluster/nodes/onEach";
 import { readNodeScript } from "../common/nodeScripts";
 import { scaleLimit } from "../common/timeoutFactor";
 import { parseDuration } from "../model/duration";
-import { agentOptionsOf, parseFenceAgent, type DescribedDevice } from "../model/fenceAgent";
+import { agentOptionsOf, isLoggingOption, parseFenceAgent, type DescribedDevice } from "../model/fenceAgent";
 import { agentNameOf, type FencingDevice } from "../model/fencing";
 import type { ClusterStatus } from "../model/status";
 import { runNodeProgram } from "../remotePostfix/python";
 
-/** Longer than the 20 s after which most agents give up with a message of their own. */
+/** Longer than the 20 s that Pacemaker allows a monitor, and after which ipmitool gives up with a message of its own. */
 const defaultSeconds = 25;
 
 /** Only the nodes of the cluster itself run fence agents. */
@@ -61,7 +61,10 @@ export async function askAgent(
   node?: string,
 ): Promise<AgentAnswer | undefined> {
   const action = node === undefined ? "monitor" : "status";
-  const lines = Object.entries({ ...agentOptionsOf(device, node), action }).map((pair) => pair.join("="));
+  // An agent's debug output has the tickets and tokens of its session, which cannot be masked because only it knows them.
+  const lines = Object.entries({ ...agentOptionsOf(device, node), action })
+    .filter(([name]) => !isLoggingOption(name))
+    .map((pair) => pair.join("="));
   // A line break could add an action. "lrm://" stands for a value that cibsecret keeps outside of the CIB.
   if (lines.some((line) => /[\r\n]|=lrm:\/\/$/.test(line))) return undefined;
   const seconds = (parseDuration(device.options[`pcmk_${action}_timeout`] ?? "") ?? 0) / 1000 || defaultSeconds;

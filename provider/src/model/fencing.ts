@@ -20,10 +20,36 @@ export function enabledFencingDevices(cib: Cib, placement: Placement, now: numbe
   );
 }
 
+/** Pacemaker has a device with this id on each node while it waits for watchdogs, also if the CIB has no such resource. */
+export const watchdogId = "watchdog";
+
+const watchdogAgent = "stonith:fence_watchdog";
+
+/** Whether the device has only one of the id and the agent that Pacemaker reserves for the watchdog. */
+export const misusesWatchdogName = ({ id, agent }: Pick<FencingDevice, "id" | "agent">): boolean =>
+  (id === watchdogId) !== (agent === watchdogAgent);
+
+export function describeWatchdogMisuse({ id }: Pick<FencingDevice, "id">): { problem: string; advice: string } {
+  return id === watchdogId
+    ? {
+        problem:
+          `Pacemaker reserves the id "watchdog" for the agent fence_watchdog. It never uses such a device with another ` +
+          `agent, and pacemaker-fenced aborts as soon as the cluster fences by watchdog`,
+        advice: `Give the device another id, with the input "resourceId".`,
+      }
+    : {
+        problem: `Pacemaker accepts the agent fence_watchdog only under the id "watchdog". With another id, pacemaker-fenced aborts on each node that may run the device`,
+        advice: `Fencing by watchdog needs no device: remove this one, and give the Cluster the input "watchdog".`,
+      };
+}
+
+export function hasWatchdogTimeout({ properties }: Placement): boolean {
+  return (parseDuration(findProperty(properties, "stonith-watchdog-timeout").value ?? "0") ?? 1) > 0;
+}
+
 /** Whether sbd's watchdog fences a node that is isolated. In that case the cluster needs no fencing device. */
-export function isFencedByWatchdog({ properties }: Placement): boolean {
-  const timeout = findProperty(properties, "stonith-watchdog-timeout").value;
-  return isTrue(properties["have-watchdog"]) && (parseDuration(timeout ?? "0") ?? 1) > 0;
+export function isFencedByWatchdog(placement: Placement): boolean {
+  return isTrue(placement.properties["have-watchdog"]) && hasWatchdogTimeout(placement);
 }
 
 /** Parses `pcmk_host_map`. A backslash keeps a space in a plug. */

@@ -1,6 +1,8 @@
 /** Plans the creation, update and deletion of a level of the fencing topology. */
 import { refusedChange } from "../common/errors";
 import type { Cib } from "../model/cib";
+import { hasWatchdogTimeout, watchdogId } from "../model/fencing";
+import { parsePlacement, type Placement } from "../model/placement";
 import { nodeNames } from "../model/nodeNames";
 import { configurationOf } from "../model/settings";
 import { child, children, type XmlElement } from "../model/xml";
@@ -38,6 +40,35 @@ function readLevel({ attributes }: XmlElement): FencingLevelInCib {
     level: Number(attributes.index),
     devices: (attributes.devices ?? "").split(",").filter((device) => device !== ""),
   };
+}
+
+/** Returns the levels of a node in the order in which they are tried. Levels that name it replace those that match it. */
+export function levelsOf(cib: Cib, { nodes }: Placement, node: string): FencingLevelInCib[] {
+  const levels = readFencingLevels(cib).toSorted((left, right) => left.level - right.level);
+  const named = levels.filter(({ target }) => "node" in target && target.node === node);
+  if (named.length > 0) return named;
+  const attributes = nodes.find(({ name }) => name === node)?.attributes;
+  return levels.filter(({ target }) => {
+    if ("pattern" in target) return matches(target.pattern, node);
+    return "attribute" in target && attributes?.get(target.attribute)?.value === target.value;
+  });
+}
+
+function matches(pattern: string, node: string): boolean {
+  try {
+    return new RegExp(pattern).test(node);
+  } catch {
+    return false;
+  }
+}
+
+/** Why a level with the watchdog does not work. It is undefined if the watchdog is its only device, or not among them. */
+export function explainSharedWatchdogLevel(devices: readonly string[]): string | undefined {
+  if (!devices.includes(watchdogId) || devices.length === 1) return undefined;
+  return (
+    `Pacemaker ends a fencing with the watchdog, so the other devices of that level are either not used, or not ` +
+    `switched on again`
+  );
 }
 
 const formatTarget = (target: FencingTarget): string =>
@@ -89,6 +120,7 @@ export function planFencingLevel(
         `- its devices are ${existing.devices.join(", ")}, but the program declares ${devices.join(", ")}\n` +
         `Declare what the cluster has, or set adopt to "update" to adopt and change it.`,
     );
+  assertWatchdogWorks(cib, declared, willBeCreated);
   const isUpdate = previous && readFencingLevels(cib).some((other) => other.id === id);
   if (!existing && !isUpdate) assertIdUnused(cib, id);
   const newLevelId = isPreviousHandedOver ? unusedId(cib, id) : id;
@@ -111,6 +143,22 @@ export function planFencingLevelDeletion(cib: Cib, declared: DeclaredFencingLeve
     .map(({ id }) => deleteByXPath(`//fencing-topology/fencing-level[@id="${id}"]`));
 }
 
+/** Whether the level is the last one is left to lint, because the other levels may be written later. */
+function assertWatchdogWorks(
+  cib: Cib,
+  { id, devices }: DeclaredFencingLevel,
+  willBeCreated: (name: string) => boolean,
+): void {
+  if (!devices.includes(watchdogId)) return;
+  const shared = explainSharedWatchdogLevel(devices);
+  if (shared) throw refusedChange(`${id}: ${shared}. Give "watchdog" a level of its own, after all others.`);
+  if (!cib.primitives.has(watchdogId) && !willBeCreated(watchdogId) && !hasWatchdogTimeout(parsePlacement(cib.text)))
+    throw refusedChange(
+      `${id}: the device "watchdog" exists only in a cluster that fences by watchdog. Give the Cluster the input ` +
+        `"watchdog", or set up sbd and the property stonith-watchdog-timeout, and let the level depend on that.`,
+    );
+}
+
 /** Throws a conflict error if the target node or a fencing device neither exists nor will be created by the program. */
 function assertNodeAndDevicesExist(
   cib: Cib,
@@ -128,7 +176,8 @@ function assertNodeAndDevicesExist(
   )
     throw refusedChange(`${id}: the cluster has no node ${target.node}: it has ${nodes.join(", ")}. Correct "node".`);
   const missing = devices.filter(
-    (device) => !cib.primitives.get(device)?.agent.startsWith("stonith:") && !willBeCreated(device),
+    (device) =>
+      device !== watchdogId && !cib.primitives.get(device)?.agent.startsWith("stonith:") && !willBeCreated(device),
   );
   if (missing.length > 0)
     throw refusedChange(

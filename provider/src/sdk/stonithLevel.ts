@@ -19,7 +19,10 @@ export interface StonithLevelArgs extends Omit<SettingsArgs, "resourceId" | "ado
   attribute?: pulumi.Input<{ name: pulumi.Input<string>; value: pulumi.Input<string> } | undefined>;
   /** A number from 1 to 9. Pacemaker tries the levels in this order until one succeeds. */
   level: pulumi.Input<number>;
-  /** The ids of the devices, in order. All of them must succeed. Use the `resourceId` outputs of the devices. */
+  /**
+   * The ids of the devices, in order. All of them must succeed. Use the `resourceId` outputs of the devices. If the
+   * cluster fences by watchdog, the last level of a node may be `["watchdog"]`, which needs no `StonithDevice`.
+   */
   devices: pulumi.Input<pulumi.Input<string>[]>;
 }
 

@@ -3,16 +3,9 @@ import type { XmlElement } from "../../model/xml";
 import { indexBy, type Lookup } from "../../model/lookup";
 import { infinityScore, parseScore } from "../../model/score";
 import { isFalse, resolveResourceIds, resolvedChildren, type Placement } from "../../model/placement";
-import { findConstraintsOn, isCliConstraint, setMembersOf, type SetMember } from "./constraintIndex";
-import {
-  joinWithAnd,
-  referencedSubjects,
-  activeNodesOf,
-  findStoppedPart,
-  type ConfigurationEvidence,
-  type Evidence,
-  type NodeCause,
-} from "./evidence";
+import { findConstraintsOn, isCliConstraint, setMembersOf, type SetMember } from "../../model/constraintIndex";
+import { referencedSubjects, type ConfigurationEvidence } from "../../model/locations";
+import { joinWithAnd, activeNodesOf, findStoppedPart, type Evidence, type NodeCause } from "./evidence";
 import { commandRemedy, formatDiagnostic, inlineRemedy, subjectIs, type Diagnostic, type Remedy } from "../diagnostic";
 
 /** The action of the dependent resource that a constraint restricts. */

@@ -1,22 +1,10 @@
 /** The data from which causes are derived, and basic queries about resources, groups, bundles and nodes. */
 import { isCloneOrBundle } from "../../model/inherited";
+import { isPromoted, type ConfigurationEvidence } from "../../model/locations";
 import { indexBy, type Lookup } from "../../model/lookup";
-import {
-  resourceAndAncestors,
-  primitivesIn,
-  resolveResourceIds,
-  type Placement,
-  type PlacedObject,
-} from "../../model/placement";
+import { resourceAndAncestors, primitivesIn, type Placement, type PlacedObject } from "../../model/placement";
 import type { SimulatedStatus } from "../../model/simulatedStatus";
 import type { Diagnostic } from "../diagnostic";
-
-/** The parsed CIB, and the time at which its rules are evaluated. */
-export interface ConfigurationEvidence {
-  readonly placement: Placement;
-  /** In epoch milliseconds. */
-  readonly now: number;
-}
 
 /** The parsed CIB and the scheduler's output for it, both from the same moment. */
 export interface Evidence extends ConfigurationEvidence {
@@ -84,27 +72,6 @@ export function earlierGroupMembers(placement: Placement, id: string): string[] 
 /** Returns the ID of the outermost group, clone or bundle around a resource, or its own ID if it has no parent. */
 export function outermostResourceOf({ placement }: Evidence, id: string): string {
   return resourceAndAncestors(placement, id).at(-1)?.id ?? id;
-}
-
-/** Returns the subjects that a reference in a constraint refers to: directly, by tag or by template. */
-export function referencedSubjects(
-  { placement }: Pick<ConfigurationEvidence, "placement">,
-  reference: string | undefined,
-  subjects: readonly string[],
-): string[] {
-  if (reference === undefined) return [];
-  const resolved = placement.memo(createCachedResolver, placement)(reference);
-  return subjects.filter((id) => resolved.has(id));
-}
-
-/** Returns a resolver that caches its results, because a tag or a template may cover most resources of the cluster. */
-function createCachedResolver(placement: Placement): (reference: string) => ReadonlySet<string> {
-  const cache = new Map<string, ReadonlySet<string>>();
-  return (reference) => {
-    const resolved = cache.get(reference) ?? new Set(resolveResourceIds(placement, reference));
-    cache.set(reference, resolved);
-    return resolved;
-  };
 }
 
 /**
@@ -227,8 +194,4 @@ export function pcsCommandFor({ objects }: Pick<Placement, "objects">, id: strin
 /** Joins names as in "a", "a and b", and "a, b and c". */
 export function joinWithAnd(names: readonly string[]): string {
   return names.length < 2 ? (names[0] ?? "") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
-}
-
-export function isPromoted(role: string | undefined): boolean {
-  return /^(promoted|master)$/i.test(role ?? "");
 }

@@ -1,22 +1,21 @@
 /** Evaluates location constraints: which nodes they exclude for a resource, and which they prefer. */
 import { isDrbdFenceConstraint } from "../../model/constraints";
 import { healthCheckBanConstraint, standingOf } from "../../model/healthCheck";
-import { evaluateRule } from "../../model/rule";
 import { formatRule } from "../../model/ruleText";
-import { infinityScore, formatScore, parseScore } from "../../model/score";
-import { isFalse, resolvedChildren, type Placement } from "../../model/placement";
-import { child, children, type XmlElement } from "../../model/xml";
-import { findConstraintsOn, isCliConstraint, type IndexedConstraint } from "./constraintIndex";
+import { infinityScore, formatScore } from "../../model/score";
+import { isFalse } from "../../model/placement";
+import { child, type XmlElement } from "../../model/xml";
+import { findConstraintsOn, isCliConstraint } from "../../model/constraintIndex";
 import {
-  joinWithAnd,
-  referencedSubjects,
+  affectedSubjects,
+  findLocationConstraints,
   isPromoted,
+  referencedSubjects,
+  scoresOn,
   type ConfigurationEvidence,
-  type Evidence,
-  type NodeCause,
-} from "./evidence";
+} from "../../model/locations";
+import { joinWithAnd, type Evidence, type NodeCause } from "./evidence";
 import { commandRemedy, operatorRemedy, subjectIs, type Diagnostic, type Remedy } from "../diagnostic";
-import { matchesResourcePattern } from "../../model/references";
 import { isCurrentFilesRule } from "../../model/constraints";
 
 /** Returns the nodes that location constraints exclude for the subjects, including by patterns, sets and rules. */
@@ -138,73 +137,6 @@ export function deleteLocationsRemedy(ids: readonly string[]): Remedy {
     ...operatorRemedy(`pcs constraint delete ${ids.join(" ")}`),
     overridesPlacement: !isCliConstraint(ids[0] ?? ""),
   };
-}
-
-/** Returns the location constraints that apply to the start of any of the subjects. */
-function findLocationConstraints(evidence: ConfigurationEvidence, subjects: readonly string[]): XmlElement[] {
-  return findConstraintsOn(evidence.placement, "rsc_location", subjects)
-    .filter((indexed) => affectedSubjects(evidence, indexed, subjects).length > 0)
-    .map(({ constraint }) => constraint);
-}
-
-/**
- * Returns the subjects whose start a location constraint applies to. A constraint on the promoted role applies to none.
- */
-function affectedSubjects(
-  evidence: ConfigurationEvidence,
-  { constraint, members }: IndexedConstraint,
-  subjects: readonly string[],
-): string[] {
-  const { rsc, role } = constraint.attributes;
-  if (isPromoted(role)) return [];
-  const pattern = constraint.attributes["rsc-pattern"];
-  const referenced = members(subjects)
-    .filter((member) => !isPromoted(member.role))
-    .flatMap(({ id }) => referencedSubjects(evidence, id, subjects));
-  return [
-    ...referencedSubjects(evidence, rsc, subjects),
-    ...(pattern === undefined ? [] : subjects.filter((id) => matchesPattern(evidence.placement, pattern, id))),
-    ...new Set(referenced),
-  ];
-}
-
-/** Whether an `rsc-pattern` matches a resource. Pacemaker matches only top-level resources, not their children. */
-function matchesPattern({ objects }: Placement, pattern: string, id: string): boolean {
-  return objects.get(id)?.parent === undefined && matchesResourcePattern(pattern, id);
-}
-
-/** A score that a location constraint gives to a node, and the rule that gives it, if any. */
-interface NodeScore {
-  readonly score: number;
-  readonly rule?: XmlElement;
-}
-
-/**
- * Returns the scores that a location constraint gives to a node. A rule that cannot be evaluated counts as true.
- *
- * @param forPromotion Whether to evaluate the rules for the promoted role instead of the other rules.
- */
-function scoresOn(
-  { placement, now }: ConfigurationEvidence,
-  constraint: XmlElement,
-  name: string,
-  forPromotion = false,
-): NodeScore[] {
-  const { node, score, role } = constraint.attributes;
-  const facts = placement.nodes.find((candidate) => candidate.name === name);
-  const context = { now, ...(facts ? { node: facts } : {}) };
-  // A constraint applies only while its lifetime rules hold.
-  const lifetime = children(child(constraint, "lifetime"), "rule");
-  if (lifetime.some((rule) => evaluateRule(rule, context) === false)) return [];
-  if (node !== undefined) return node.toLowerCase() === name.toLowerCase() ? [{ score: parseScore(score) }] : [];
-  return resolvedChildren(placement, constraint, "rule")
-    .filter((rule) => isPromoted(rule.attributes.role ?? role) === forPromotion)
-    .filter((rule) => evaluateRule(rule, context) !== false)
-    .map((rule) => {
-      const attribute = rule.attributes["score-attribute"];
-      const scoreText = attribute === undefined ? rule.attributes.score : facts?.attributes.get(attribute)?.value;
-      return { score: parseScore(scoreText), rule };
-    });
 }
 
 /** Returns a cause for each node to which the constraint gives a negative score. */

@@ -19,7 +19,9 @@ import { transact } from "../../cluster/transaction/transact";
 import { faultsOf } from "../../fencing/trial";
 import { fencingDeviceTraits } from "../../manifest/traits";
 import { planUnfencedNodes } from "../../marks/unfenced";
-import type { FencingDevice } from "../../model/fencing";
+import { refusedChange, type PacemakerError } from "../../common/errors";
+import type { Properties } from "../../manifest/inputs";
+import { describeWatchdogMisuse, misusesWatchdogName, type FencingDevice } from "../../model/fencing";
 import type { ClusterSession } from "../../session/clusterSession";
 
 const useHostsInput = 'use the input "hosts"';
@@ -85,8 +87,9 @@ export const stonithDevice = define<StonithDeviceOutputs>()({
   ...lifecycle,
   traits: fencingDeviceTraits,
 
-  validate: async ({ session, inputs }) =>
-    session && !holdsUnknown(inputs) ? declareDevice(session, toDevice(inputs as Inputs)) : undefined,
+  validate: async ({ session, inputs, previous }) =>
+    findWatchdogRefusal(inputs, previous) ??
+    (session && !holdsUnknown(inputs) ? declareDevice(session, toDevice(inputs as Inputs)) : undefined),
 
   // A replacement deletes the old device first, so the trial cannot wait for `apply`.
   async preflight(request) {
@@ -140,6 +143,16 @@ export const stonithDevice = define<StonithDeviceOutputs>()({
     };
   },
 });
+
+/** It needs no connection, so it also applies to the preview of a new cluster. Lint reports a device that exists already. */
+function findWatchdogRefusal({ resourceId, agent }: Properties, previous: Properties): PacemakerError | undefined {
+  if (holdsUnknown([resourceId, agent]) || (resourceId === previous.resourceId && agent === previous.agent))
+    return undefined;
+  const device = { id: String(resourceId), agent: `stonith:${String(agent)}` };
+  if (!misusesWatchdogName(device)) return undefined;
+  const { problem, advice } = describeWatchdogMisuse(device);
+  return refusedChange(`${device.id}: ${problem}. ${advice}`);
+}
 
 async function markUnfencedNodes(session: ClusterSession, id: string, nodes: readonly string[]): Promise<void> {
   if (planUnfencedNodes((await observeRecent(session)).cib, id, nodes).length === 0) return;

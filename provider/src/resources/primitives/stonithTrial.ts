@@ -8,7 +8,12 @@ import { describeDevices } from "../../fencing/agents";
 import { describeFailure, faultsOf, tryDevice, type DeviceTrial } from "../../fencing/trial";
 import { objectMark, ownerOf } from "../../marks/owner";
 import type { Cib } from "../../model/cib";
-import { describeSharedMachine, findSharedMachines, type DescribedDevice } from "../../model/fenceAgent";
+import {
+  describeSharedMachine,
+  findSharedMachines,
+  sameMachineRule,
+  type DescribedDevice,
+} from "../../model/fenceAgent";
 import { enabledFencingDevices, type FencingDevice } from "../../model/fencing";
 import { parsePlacement } from "../../model/placement";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -46,7 +51,10 @@ function findSharedMachineError(
   const shared = findSharedMachines(all, nodes).find(({ devices }) => devices.includes(device));
   if (!shared) return undefined;
   const { problem, advice } = describeSharedMachine(shared);
-  return refusedChange(`${problem}. ${advice}`);
+  return refusedChange(
+    `${problem}. ${advice} If the agent does switch different machines, add "${sameMachineRule}" to the stack's ` +
+      `setting pacemaker:ignore.`,
+  );
 }
 
 /**
@@ -66,7 +74,8 @@ export async function reviewDevice(session: ClusterSession, request: TrialReques
     const isChanged = ![cib.primitives.get(device.id), ...replaced].some(
       (one) => one?.agent === device.agent && isDeepStrictEqual({ ...one.options }, device.options),
     );
-    if (isChanged) assertOwnMachines(session, observation, device, foreign);
+    if (isChanged && !session.program.ignoredLintRules().includes(sameMachineRule))
+      assertOwnMachines(session, observation, device, foreign);
     const trial = await tryDevice(session, status, device);
     if (isChanged && !request.acceptsFailure) await assertNotWorse(session, observation, trial, replaced);
     warnOfFaults(session, trial);

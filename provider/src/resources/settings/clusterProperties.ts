@@ -40,7 +40,7 @@ const schema = inputsOf<ClusterPropertiesArgs>()({
 type Inputs = z.output<typeof schema>;
 type State = Inputs & Partial<SettingsOutputs>;
 
-const propertyClaim = (name: string): string => `the property ${name}`;
+export const propertyClaim = (name: string): string => `the property ${name}`;
 
 /** Both names of a property share one mark. */
 const propertyMark = (name: string): string => namedMark("property", propertyNames(name)[0]!);

@@ -1,6 +1,8 @@
 /** The resource type behind `StonithLevel`. */
 import { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
+import { watchdogId } from "../../model/fencing";
+import { propertyNames } from "../../model/propertyNames";
 import { formatFencingLevel } from "../../model/references";
 import {
   findMatchingFencingLevel,
@@ -16,6 +18,7 @@ import { adopt, connection, id, text, rejectInput } from "../../lifecycle/schema
 import { declaredNodes } from "../../lifecycle/namedNodes";
 import { hasRecordedReplacement } from "../../lifecycle/replacements";
 import { namedMark } from "../../marks/owner";
+import { propertyClaim } from "./clusterProperties";
 import { settingsLifecycle } from "./lifecycle";
 import { deviceClaim } from "../primitives/stonithDevice";
 import { fencingLevelTraits } from "../../manifest/traits";
@@ -68,13 +71,20 @@ const lifecycle = settingsLifecycle<Inputs, object>({
     // resource, that resource is about to change, and this one may take the level over.
     const existingId = findMatchingFencingLevel(cib, toDeclared(inputs))?.id ?? inputs.resourceId;
     const isReleasedByOwner = existingId !== inputs.resourceId && session.program.isDeclared(existingId);
+    const declaresWatchdog = propertyNames("stonith-watchdog-timeout").some((name) =>
+      otherClaims.has(propertyClaim(name)),
+    );
+    const willBeCreated = (name: string): boolean =>
+      otherClaims.has(deviceClaim(name)) ||
+      (name === watchdogId && declaresWatchdog) ||
+      (name === inputs.node && declaredNodes(session).includes(name));
     return {
       commands: planFencingLevel(
         cib,
         toDeclared(inputs),
         previous && toDeclared(previous),
         inputs.adopt === "update" || isReleasedByOwner,
-        (name) => otherClaims.has(deviceClaim(name)) || (name === inputs.node && declaredNodes(session).includes(name)),
+        willBeCreated,
         previous !== undefined && otherClaims.has(levelClaim(previous)),
       ),
     };

@@ -5,7 +5,6 @@ Nothing in the cluster depends on this attribute. contrib/prometheus/mail.rules.
 
 import contextlib
 import os
-import re
 import syslog
 from typing import Callable, List, Optional
 from xml.etree.ElementTree import Element
@@ -15,7 +14,7 @@ from pulumi_pacemaker.base.log import log_exception
 from pulumi_pacemaker.base.units import Provided, refusal_of
 from pulumi_pacemaker.delivery.report import is_passive, waiting_mail
 from pulumi_pacemaker.delivery.stalls import Survey
-from pulumi_pacemaker.pacemaker import background, cluster, companions
+from pulumi_pacemaker.pacemaker import background, cluster, companions, fencing
 from pulumi_pacemaker.pacemaker.ocf import state_folder
 from pulumi_pacemaker.postfix import queued
 from pulumi_pacemaker.postfix.configuration import read_configuration
@@ -41,18 +40,8 @@ def has_stuck_mail(folder: Optional[str], cache: Cache) -> bool:
 
 
 def lacks_fencing_device(cib: Element, node: str) -> bool:
-    """Whether each device names its nodes, and none this one. An exporter does not show the options of a device."""
-
-    def may_fence(device: Element) -> bool:
-        options = cluster.options_of(device)
-        names = re.findall(r"[^\s,;]+", options.get("pcmk_host_list", ""))
-        names += re.findall(r"([^\s;:=]+)[:=]", options.get("pcmk_host_map", ""))
-        is_static = options.get("pcmk_host_check", "static-list") == "static-list"
-        return not (names and is_static) or node.lower() in map(str.lower, names)
-
-    devices = cib.findall("configuration/resources//primitive[@class='stonith']")
-    has_watchdog = cib.findall("configuration/crm_config//nvpair[@name='have-watchdog'][@value='true']")
-    return bool(devices) and not has_watchdog and not any(map(may_fence, devices))
+    """Whether fencing is set up, but not for this node. An exporter shows neither a device's options nor the levels."""
+    return fencing.is_set_up(cib) and not fencing.can_be_fenced(cib, node)
 
 
 def has_refused_unit(status: cluster.Status, service: str) -> bool:

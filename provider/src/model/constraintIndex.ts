@@ -1,7 +1,7 @@
 /** Finds the location and ticket constraints on a resource through an index, without scanning all constraints. */
-import { indexBy, type Lookup } from "../../model/lookup";
-import { resolveResourceIds, resolvedChildren, type Placement } from "../../model/placement";
-import { children, type XmlElement } from "../../model/xml";
+import { indexBy, type Lookup } from "./lookup";
+import { resolveResourceIds, resolvedChildren, type Placement } from "./placement";
+import { children, type XmlElement } from "./xml";
 
 export interface SetMember {
   readonly id: string;
