@@ -28,7 +28,7 @@ groups:
         for: 3m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.node }} is lost and has not been fenced. Nothing that may run there starts elsewhere."
+          summary: "{{ $labels.node }} is lost and has not been fenced. No further failover begins until it is."
 
       - alert: MailFencingFails
         # A device does not run, it does not know the plug of a node, no device names a node, or fencing is off.

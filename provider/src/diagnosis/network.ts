@@ -1,6 +1,7 @@
 /** Diagnoses what keeps clients from a floating address although Pacemaker reports it as started. */
 import { quoteArgv } from "../common/quote";
 import { isHealthCheck, standingOf } from "../model/healthCheck";
+import { isUnclean } from "../model/status";
 import type { Attachment, NetworkFault } from "../postfix/network";
 import { stableNodesOf } from "../remotePostfix/intake";
 import type { FailedConnection, NetworkView, SurveyedAddress } from "../remotePostfix/network";
@@ -142,7 +143,8 @@ function diagnoseHolders(
   }
   if (holders.length < 2) return [];
   const nodes = holders.map(({ node }) => node);
-  const stray = holders.find((one) => one !== active)!;
+  // While its start is under way, the node that takes over from an unclean one is not yet the active one.
+  const stray = holders.find(({ node }) => isUnclean(status, node)) ?? holders.find((one) => one !== active)!;
   const removal = quoteArgv(["ip", "address", "flush", "to", ip]);
   return [
     {

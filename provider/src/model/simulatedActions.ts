@@ -60,7 +60,7 @@ export interface SchedulerSnapshot {
  */
 export function parseSchedulerSnapshot(text: string): SchedulerSnapshot {
   const status = child(parseXml(text), "cluster_status");
-  return { actions: parseSimulatedActions(text), resources: parseResourceStatuses(child(status, "resources")) };
+  return { actions: parseSimulatedActions(text), resources: parseResourceStatuses(status) };
 }
 
 /**

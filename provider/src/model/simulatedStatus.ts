@@ -1,6 +1,7 @@
 /** Parses node states, resource instances and allocation scores from the XML output of crm_simulate. */
-import { child, children, descendants, parseXml, type XmlElement } from "./xml";
+import { child, children, parseXml, type XmlElement } from "./xml";
 import { parseScore } from "./score";
+import { servingResourcesIn } from "./servingResources";
 import { nodeElementsIn, withoutInstanceNumber, parseNodeStatus, type NodeStatus } from "./status";
 
 /** The state of one instance of a resource, as reported by crm_simulate. */
@@ -8,6 +9,8 @@ export interface SimulatedInstance {
   /** The instance's role, such as "Started", "Stopped" or "Promoted" ("Master" before Pacemaker 3.0). */
   readonly role: string;
   readonly nodes: readonly string[];
+  /** The unclean nodes that ran the instance, if it has started on `nodes` without waiting for their fencing. */
+  readonly takenFrom?: readonly string[];
   /**
    * The node to which `shutdown-lock` binds the instance, because the node was shut down while the instance ran on it.
    */
@@ -46,7 +49,7 @@ export function parseSimulatedStatus(text: string): SimulatedStatus {
   if (!status || !child(root, "actions")) throw new Error(`expected crm_simulate's actions, found <${root.name}>`);
   return {
     nodes: nodeElementsIn(status).map(parseNode),
-    instances: parseInstances(child(status, "resources")),
+    instances: parseInstances(status),
     scores: parseAllocationScores(child(root, "allocations")),
   };
 }
@@ -87,16 +90,16 @@ function parseNode(element: XmlElement): SimulatedNode {
   };
 }
 
-function parseInstances(resources: XmlElement | undefined): Map<string, readonly SimulatedInstance[]> {
+function parseInstances(status: XmlElement): Map<string, readonly SimulatedInstance[]> {
   const instances = new Map<string, SimulatedInstance[]>();
-  for (const element of resources ? descendants(resources) : []) {
-    if (element.name !== "resource") continue;
-    const { id = "", role = "", locked_to: lockedTo } = element.attributes;
+  for (const { attributes, nodes, takenFrom } of servingResourcesIn(status)) {
+    const { id = "", role = "", locked_to: lockedTo } = attributes;
     const resourceInstances = instances.get(withoutInstanceNumber(id)) ?? [];
     instances.set(withoutInstanceNumber(id), resourceInstances);
     resourceInstances.push({
       role,
-      nodes: children(element, "node").map((node) => node.attributes.name ?? ""),
+      nodes,
+      ...(takenFrom.length > 0 ? { takenFrom } : {}),
       ...(lockedTo === undefined ? {} : { lockedTo }),
     });
   }
@@ -113,5 +116,5 @@ export function parseSimulatedOutcome(text: string): ReadonlyMap<string, readonl
   const root = parseXml(text);
   const revised = child(root, "revised_cluster_status");
   if (!revised) throw new Error(`expected crm_simulate's outcome, found <${root.name}>`);
-  return parseInstances(child(revised, "resources"));
+  return parseInstances(revised);
 }

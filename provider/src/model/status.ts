@@ -1,5 +1,6 @@
 /** Parses the cluster status from the XML output of crm_mon. */
 import { findProperty } from "./propertyNames";
+import { servingResourcesIn } from "./servingResources";
 import { child, children, descendants, parseXml, type XmlElement } from "./xml";
 
 export interface NodeStatus {
@@ -14,6 +15,8 @@ export interface NodeStatus {
    */
   readonly isStandbyOnFail?: true;
   readonly maintenance: boolean;
+  /** Whether the node waits to be fenced. It may still be online, for example after a failed stop. */
+  readonly unclean?: boolean;
   /** Set for a remote node or a guest node. Such a node does not have to be among the connection's hosts. */
   readonly isRemote?: true;
 }
@@ -30,7 +33,10 @@ export interface ResourceStatus {
   readonly blocked: boolean;
   readonly managed: boolean;
   readonly failed: boolean;
-  /** The nodes on which the resource is active. For a clone, these are the nodes of all instances. */
+  /**
+   * The nodes on which the resource is active. For a clone, these are the nodes of all instances. An unclean node counts
+   * only as long as no other node has the resource in that role.
+   */
   readonly nodes: readonly string[];
   /** The status of each instance, if the resource is a clone with several instances. */
   readonly instances?: readonly ResourceStatus[];
@@ -127,7 +133,7 @@ export function parseStatus(text: string): ClusterStatus {
     stopAll: options["stop-all-resources"] === "true",
     fencing: findProperty(options, "stonith-enabled").value === "true",
     nodes: nodeElementsIn(root).map(parseNodeStatus),
-    resources: parseResourceStatuses(child(root, "resources")),
+    resources: parseResourceStatuses(root),
     failures: children(child(root, "failures"), "failure").map(parseFailure),
     ...(fencings.length > 0 ? { fencings } : {}),
     ...(failedFencings.length > 0 ? { failedFencings } : {}),
@@ -180,19 +186,18 @@ export function parseNodeStatus({ attributes }: XmlElement): NodeStatus {
     standby: attributes.standby === "true",
     ...(attributes.standby_onfail === "true" ? { isStandbyOnFail: true } : {}),
     maintenance: attributes.maintenance === "true",
+    ...(attributes.unclean === "true" ? { unclean: true } : {}),
     ...(attributes.type === "remote" ? { isRemote: true } : {}),
   };
 }
 
 /**
- * Parses the `<resources>` element of crm_mon or crm_simulate output into a map by resource id. The instances of a
- * clone are merged into one entry.
+ * Parses the resources below the root of crm_mon output or the `<cluster_status>` of crm_simulate output into a map by
+ * resource id. The instances of a clone are merged into one entry.
  */
-export function parseResourceStatuses(element: XmlElement | undefined): Map<string, ResourceStatus> {
+export function parseResourceStatuses(status: XmlElement | undefined): Map<string, ResourceStatus> {
   const resources = new Map<string, ResourceStatus>();
-  for (const resourceElement of element ? descendants(element) : []) {
-    if (resourceElement.name !== "resource") continue;
-    const { attributes } = resourceElement;
+  for (const { attributes, nodes, failed } of servingResourcesIn(status)) {
     const id = withoutInstanceNumber(attributes.id ?? "");
     const merged = resources.get(id);
     const instance: ResourceStatus = {
@@ -203,8 +208,8 @@ export function parseResourceStatuses(element: XmlElement | undefined): Map<stri
       orphaned: attributes.orphaned === "true" || attributes.removed === "true",
       blocked: attributes.blocked === "true",
       managed: attributes.managed !== "false",
-      failed: attributes.failed === "true",
-      nodes: children(resourceElement, "node").map((node) => node.attributes.name ?? ""),
+      failed,
+      nodes,
       ...(attributes.pending === undefined ? {} : { pending: attributes.pending }),
       ...(attributes.failure_ignored === "true" ? { isFailureIgnored: true } : {}),
     };
@@ -284,6 +289,9 @@ export function withoutPendingMonitors(status: ClusterStatus): ClusterStatus {
     resources: new Map([...status.resources].map(([id, resource]) => [id, dropPendingMonitor(resource)])),
   };
 }
+
+export const isUnclean = ({ nodes }: ClusterStatus, node: string): boolean =>
+  nodes.some(({ name, unclean }) => name === node && unclean);
 
 /** Whether the cluster has one node and no resource, like the one that Debian's packages start by themselves. */
 export const isBlankCluster = ({ nodes, resources }: ClusterStatus): boolean =>

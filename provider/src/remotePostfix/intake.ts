@@ -120,7 +120,7 @@ export function probeSmtp(
   );
 }
 
-/** Tests the other nodes that are online and not in standby, once for each service among the targets. */
+/** Tests the other nodes that are online, and neither in standby nor unclean, once for each service among the targets. */
 export function probeStandbys(
   session: NodeClient,
   { cib, status }: ClusterView,
@@ -130,7 +130,7 @@ export function probeStandbys(
     .filter((target) => target === targets.find(({ service }) => service === target.service))
     .flatMap((target) =>
       status.nodes
-        .filter(({ name, online, standby }) => online && !standby && name !== target.node)
+        .filter(({ name, online, standby, unclean }) => online && !standby && !unclean && name !== target.node)
         .map(({ name: node }) => ({ ...target, node })),
     );
   return probeSmtp(session, { cib, status }, standbys);

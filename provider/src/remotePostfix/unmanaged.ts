@@ -4,7 +4,7 @@ import type { NodeClient } from "../cluster/nodes/nodeSet";
 import { queryNodes } from "../cluster/nodes/onEach";
 import { filterActiveUnits } from "../cluster/systemd/inspect";
 import type { Cib } from "../model/cib";
-import { hasOperationInProgress, type ClusterStatus } from "../model/status";
+import { hasOperationInProgress, isUnclean, type ClusterStatus } from "../model/status";
 import { fullUnitName } from "../model/unit";
 import { quoteArgv } from "../common/quote";
 import { formatPostfixCommand } from "../postfix/instance";
@@ -53,8 +53,11 @@ export async function findUnmanagedServices(
       return [{ service, node, stopCommand }];
     }),
   );
-  const isUnknownTo = ({ resources }: ClusterStatus, { service, node }: UnmanagedService): boolean =>
-    !resources.get(service)?.nodes.includes(node) && !hasOperationInProgress(resources.get(service));
+  // What Pacemaker has started on an unclean node is left out of the status once it runs elsewhere.
+  const isUnknownTo = (view: ClusterStatus, { service, node }: UnmanagedService): boolean =>
+    !isUnclean(view, node) &&
+    !view.resources.get(service)?.nodes.includes(node) &&
+    !hasOperationInProgress(view.resources.get(service));
   const required = await findActiveRequiredUnits(session, cib, status, [...queues.keys()]);
   const suspects = [...running, ...required].filter((one) => isUnknownTo(status, one));
   // Without quorum, the status says nothing about the other partition.

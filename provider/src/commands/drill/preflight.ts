@@ -88,6 +88,8 @@ export async function assertDrillIsSafe(
   };
   const operatorHold = findOperatorHold(status, cib, target.members);
   if (operatorHold) refuse(`${operatorHold.why} (run "${operatorHold.remedy}" to clear this)`);
+  const unclean = status.nodes.find((node) => node.unclean);
+  if (unclean && status.fencing) refuse(`${unclean.name} has to be fenced first (UNCLEAN)`);
   const unavailableNodes = status.nodes.filter(
     ({ online, pending, standby, maintenance }) => !online || pending || standby || maintenance,
   );

@@ -10,7 +10,7 @@ import { lacksPromotion } from "../../diagnosis/causes/promotion";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import { isCloneOrBundle } from "../../model/inherited";
 import { resourceAndAncestors, resolveResourceIds } from "../../model/placement";
-import { hasOperationInProgress } from "../../model/status";
+import { hasOperationInProgress, isUnclean } from "../../model/status";
 import {
   commandRemedy,
   diagnosticToJson,
@@ -299,6 +299,8 @@ function pastFailureRemarks(inspection: ClusterInspection, running: readonly str
       : "";
     const time = operation ? `at ${formatTimestamp(operation.began, evidence.now)} ` : "";
     const diagnostic = failureDiagnostic(failure, cib);
+    // The fencing clears this failure. An earlier cleanup would leave the resource active on two clean nodes.
+    if (isUnclean(status, node)) return { ...diagnostic, code: "past-failure", text: time + diagnostic.text };
     return {
       ...diagnostic,
       code: "past-failure",

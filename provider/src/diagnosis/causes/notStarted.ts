@@ -235,8 +235,20 @@ function mergeNodeCauses(causes: readonly NodeCause[]): Diagnostic[] {
   });
 }
 
+/** A fencing device never waits for a fencing, so its move is no takeover. */
+function describeUncleanNode({ placement, simulated }: Evidence, name: string): string {
+  const successors = [...simulated.instances]
+    .filter(([id]) => placement.objects.get(id)?.element.attributes.class !== "stonith")
+    .flatMap(([, instances]) => instances.flatMap(({ nodes, takenFrom }) => (takenFrom?.includes(name) ? nodes : [])));
+  return successors.length === 0
+    ? `${name} has to be fenced first (UNCLEAN), and nothing that may run there starts until then`
+    : `${name} has to be fenced (UNCLEAN). Resources have moved to ${joinWithAnd([...new Set(successors)].sort())} ` +
+        `without waiting for that, but no second failover begins until the fencing ends`;
+}
+
 /** Diagnoses the nodes that cannot run resources, except cleanly offline and standby nodes, which callers report. */
-export function diagnoseUnusableNodes({ placement, simulated }: Evidence): Diagnostic[] {
+export function diagnoseUnusableNodes(evidence: Evidence): Diagnostic[] {
+  const { placement, simulated } = evidence;
   const isFencingEnabled = !isFalse(findProperty(placement.properties, "stonith-enabled").value);
   return simulated.nodes.flatMap((node): Diagnostic | [] => {
     const { name } = node;
@@ -244,7 +256,7 @@ export function diagnoseUnusableNodes({ placement, simulated }: Evidence): Diagn
       return {
         code: "node-unclean",
         subject: name,
-        text: `${name} has to be fenced first (UNCLEAN), and nothing that may run there starts until then`,
+        text: describeUncleanNode(evidence, name),
         // Without a terminal, "pcs stonith confirm" needs --force or --yes depending on its version, so use
         // stonith_admin.
         remedy: inlineRemedy(

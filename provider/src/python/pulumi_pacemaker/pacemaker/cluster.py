@@ -10,6 +10,7 @@ from xml.etree import ElementTree
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.library import shell_library
+from pulumi_pacemaker.pacemaker import serving
 
 COMMAND_TIMEOUT_SECONDS = 15
 INFINITY = 1000000
@@ -60,7 +61,7 @@ def instances(status: ElementTree.Element, resource: str) -> List[ElementTree.El
 
 
 def nodes_of(elements: Iterable[ElementTree.Element]) -> Set[str]:
-    return {node.get("name", "") for one in elements for node in one.findall("node")}
+    return {node for one in elements for node in serving.nodes_of(one)}
 
 
 def options_of(primitive: ElementTree.Element) -> Dict[str, str]:
@@ -72,7 +73,8 @@ class Status:
 
     def __init__(self, check: str, service: str) -> None:
         self.cib = read_cib()
-        root = self.root = read_status()
+        self.listed = read_status()
+        root = self.root = serving.without_unclean_nodes(self.listed)
         self.nodes = {node.get("name", "") for node in root.findall("nodes/node")}
         self.running = self.running_nodes(service)
         self.is_cloned = self.is_in_clone(service)
@@ -121,7 +123,9 @@ class Status:
         return name if name == "" or name.endswith(".service") else f"{name}.service"
 
     def on_node(self, resource: str, node: str) -> List[ElementTree.Element]:
-        return [one for one in elements_of(self.root, resource) if node in nodes_of([one])]
+        """An unclean node serves nothing that has moved, but it may still run it."""
+        root = self.listed if node in serving.unclean_nodes(self.listed) else self.root
+        return [one for one in elements_of(root, resource) if node in nodes_of([one])]
 
     def permanent_attributes(self, node: str) -> Dict[str, str]:
         found = [one for one in self.cib.findall("configuration/nodes/node") if one.get("uname") == node]
