@@ -6,11 +6,11 @@ import type { Observation } from "../../cluster/observation";
 import { PacemakerError } from "../../common/errors";
 import { poll } from "../../common/poll";
 import { quoteOutput } from "../../common/toolOutput";
-import { describeDevices, fencingNodesOf } from "../../fencing/agents";
-import { describeFailure, faultsOf, tryDevice } from "../../fencing/trial";
-import { describeSharedMachine, findSharedMachines } from "../../model/fenceAgent";
-import { enabledFencingDevices, isFencedByWatchdog, mayFence } from "../../model/fencing";
+import { fencingNodesOf } from "../../fencing/agents";
+import type { Cib } from "../../model/cib";
+import { parseDuration } from "../../model/duration";
 import { parsePlacement } from "../../model/placement";
+import { findProperty } from "../../model/propertyNames";
 import { findNode } from "../../remotePostfix/queues";
 import type { FencingReport } from "./report";
 
@@ -18,30 +18,14 @@ interface Machine extends ClusterNode {
   readonly bootId: string;
 }
 
-/** Returns why fencing the node would fail or hit another machine, as far as that can be known without trying. */
-export async function findFenceRefusal(
-  session: ClusterReader,
-  { cib, status }: Observation,
-  node: string,
-): Promise<string | undefined> {
-  const nodes = fencingNodesOf(status);
-  if (!nodes.includes(node)) return `the cluster has no node ${node} that is online; it has ${nodes.join(", ")}`;
-  if (!status.fencing) return "fencing is off";
-  const placement = parsePlacement(cib.text);
-  const devices = await describeDevices(session, status, enabledFencingDevices(cib, placement, Date.now()));
-  const shared = findSharedMachines(devices, nodes).find((one) => one.nodes.includes(node));
-  if (shared) return describeSharedMachine(shared).problem;
-  const switches = devices.filter((device) => device.metadata.hasPowerStatus && mayFence(device, node));
-  if (switches.length === 0)
-    return isFencedByWatchdog(placement) ? undefined : `neither a power switch nor a watchdog would restart ${node}`;
-  // The watchdog would restart the node too, and hide that its device fails.
-  const faults: string[] = [];
-  for (const device of switches) {
-    const [fault] = faultsOf(await tryDevice(session, status, device, [node]));
-    if (!fault) return undefined;
-    faults.push(describeFailure(device, fault));
-  }
-  return faults.join("; ");
+/** The default of `stonith-timeout`. */
+const defaultTimeoutMs = 60_000;
+
+/** Returns the command that fences the node within the cluster's own time limit. That of stonith_admin is 120 s. */
+function fenceCommand(cib: Cib, node: string): string[] {
+  const { value = "" } = findProperty(parsePlacement(cib.text).properties, "stonith-timeout");
+  const seconds = Math.floor((parseDuration(value) ?? defaultTimeoutMs) / 1000);
+  return ["/usr/sbin/stonith_admin", "--reboot", node, "--timeout", String(seconds)];
 }
 
 async function readBootId({ host }: ClusterNode): Promise<string> {
@@ -64,6 +48,7 @@ export function readMachines(session: ClusterReader, { status }: Observation): P
 /** Asks another node to fence this one, and waits until some machine has restarted and all of them answer. */
 export async function fenceNode(
   session: ClusterReader,
+  cib: Cib,
   machines: readonly Machine[],
   node: string,
   { seconds, signal }: { readonly seconds: number; readonly signal: AbortSignal },
@@ -71,7 +56,7 @@ export async function fenceNode(
   if (session.nodes.clusterNode?.node === node) deprioritizeNode(session, session.nodes.clusterNode);
   const { host } = machines.find((one) => one.node !== node)!;
   const result = await host
-    .exec(["/usr/sbin/stonith_admin", "--reboot", node], { rights: "root", timeoutSeconds: seconds })
+    .exec(fenceCommand(cib, node), { rights: "root", timeoutSeconds: seconds })
     .catch((error: unknown) => {
       // The device may have switched the node that has asked.
       if (error instanceof PacemakerError && error.kind === "unknown-outcome") return undefined;

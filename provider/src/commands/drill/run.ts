@@ -25,7 +25,8 @@ import { assertNodesTakeMail, findRefusal } from "./intake";
 import { assertDrillIsSafe } from "./preflight";
 import { findDrillTarget, parseCorosyncTimeouts, type DrillTarget } from "./target";
 import { waitForDrillRecovery, requiredAnswerCount, waitForFailover, pollDrillCondition } from "./wait";
-import { fenceNode, findFenceRefusal, readMachines } from "./fence";
+import { fenceNode, readMachines } from "./fence";
+import { findFenceRefusal } from "./fenceRefusal";
 import type { Observation } from "../../cluster/observation";
 
 export interface DrillOptions {
@@ -140,7 +141,7 @@ async function fenceAndAwaitReturn(
   options.tell(`fencing ${node}, and waiting for it to boot`);
   const faultAt = Date.now();
   const watching = new AbortController();
-  const fenced = fenceNode(session, machines, node, options);
+  const fenced = fenceNode(session, observation.cib, machines, node, options);
   const failover = waitForFailover(session, target, client, faultAt, { ...options, signal: watching.signal });
   failover.catch(() => undefined);
   try {
