@@ -6,17 +6,14 @@ import type { Observation } from "../../cluster/observation";
 import { describeDevices, fencingNodesOf } from "../../fencing/agents";
 import { describeFailure, faultsOf, tryDevice } from "../../fencing/trial";
 import { describeSharedMachine, findSharedMachines, type DescribedDevice } from "../../model/fenceAgent";
-import { enabledFencingDevices, isFencedByWatchdog, mayFence } from "../../model/fencing";
+import { enabledFencingDevices, isFencedByWatchdog, mayFence, watchdogId } from "../../model/fencing";
 import { parseAgentActions } from "../../model/metadata";
 import { parsePlacement } from "../../model/placement";
 import { findProperty } from "../../model/propertyNames";
 import type { ClusterStatus } from "../../model/status";
 import { descendants, parseXml } from "../../model/xml";
+import { levelsOf } from "../../plan/stonithLevel";
 import { findNode } from "../../remotePostfix/queues";
-import { levelsOf } from "./levels";
-
-/** Pacemaker's own device for the watchdog, which need not be in the CIB. */
-const watchdog = "watchdog";
 
 /** What is known about the fencing of one node. */
 interface Survey {
@@ -55,7 +52,7 @@ export async function findFenceRefusal(
   // If the cluster misses the node before the device has answered, it fences the node too.
   if (switchesOff(action.value))
     return `${action.name} is ${action.value}: the cluster does not fence by a reboot, and could leave ${node} off`;
-  const enabled = enabledFencingDevices(cib, placement, Date.now()).filter(({ id }) => id !== watchdog);
+  const enabled = enabledFencingDevices(cib, placement, Date.now()).filter(({ id }) => id !== watchdogId);
   const devices = await describeDevices(session, status, enabled);
   const shared = findSharedMachines(devices, nodes).find((one) => one.nodes.includes(node));
   if (shared) return describeSharedMachine(shared).problem;
@@ -67,7 +64,7 @@ export async function findFenceRefusal(
   // The watchdog would restart the node too, and hide that its device fails.
   const faults = outcomes.flatMap(({ fault }) => fault ?? []);
   if (faults.length > 0) return faults.join("; ");
-  const hasWatchdog = isFencedByWatchdog(placement) && (levels.at(-1)?.includes(watchdog) ?? true);
+  const hasWatchdog = isFencedByWatchdog(placement) && (levels.at(-1)?.includes(watchdogId) ?? true);
   return hasWatchdog ? undefined : `neither a power switch nor a watchdog would restart ${node}`;
 }
 
@@ -116,7 +113,7 @@ async function followLevels(survey: Survey, levels: readonly (readonly string[])
 /** The fencer switches several devices all off, and then all on. If one fails, it does not switch the others on again. */
 async function judgeLevel(survey: Survey, ids: readonly string[]): Promise<Outcome> {
   const { node, offers } = survey;
-  if (ids.includes(watchdog))
+  if (ids.includes(watchdogId))
     return ids.length === 1 ? { isPassive: true } : { refusal: `the level ${ids.join(", ")} could leave ${node} off` };
   // Within a level, the fencer prefers the node itself to the next level.
   const own = ids.find((id) => offers.get(node)?.includes(id) && executorsOf(survey, id).length === 0);
