@@ -1,9 +1,10 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test, { afterEach, beforeEach, mock } from "node:test";
-import { resourceGroup, systemdResource } from "../support/provider";
+import { resourceGroup, stonithDevice, systemdResource } from "../support/provider";
 import { reportAddressesInUse } from "../../provider/src/preview/lintFindings";
 import { sessionFor } from "../support/deployment";
+import { bans } from "../lint/given";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 
 let messages: string[];
@@ -51,6 +52,15 @@ test("reports lint findings for a resource that changes", async () => {
       `Run "pcs resource meta web resource-stickiness=100" to fix it. Or declare ResourceDefaults with "resource-stickiness": 100, ` +
       "for all resources. (no-stickiness)",
   ]);
+});
+
+test("reports a fencing device that only its own target may run", async () => {
+  const { cluster, connection } = newCluster();
+  cluster.constraints = bans("bmc", "node-02", "node-03");
+  cluster.edit("resource create bmc stonith:fence_some pcmk_host_list=node-01", "property set stonith-enabled=true");
+  const old = { connection, resourceId: "bmc", agent: "fence_some", hosts: ["node-01"] };
+  await stonithDevice.diff("bmc", old, { ...old, meta: { priority: 5 } });
+  assert.match(messages.join("\n"), /^lint: bmc: It cannot fence node-01, because only .*\(banned-device\)$/m);
 });
 
 test("the stack can ignore a rule by name, and gets a warning for an unknown name", async () => {
