@@ -7,7 +7,7 @@ import { bothSuites, onEveryNode, succeeded } from "../../harness/cluster";
 import { testLabName } from "../../harness/cluster/labs";
 import { oursIn, remarksOn } from "../../harness/commands/command";
 import { sendMessages, startTraffic } from "../../harness/machines/mail";
-import { query, waitOn } from "../../harness/machines/observe";
+import { query, waitOn, waitSettled } from "../../harness/machines/observe";
 import { update } from "../../harness/machines/project";
 import { missingAfter, startRelay } from "../../harness/mail/relay";
 import {
@@ -95,7 +95,9 @@ for (const suite of bothSuites("bookworm"))
         await steps.afterFencing?.();
         await rejoin(lab, lost);
         await query(lab, lost, pretendLoad);
-        await waitOn(lab, lost, "Postfix", "postqueue -f");
+        await waitSettled(lab, nodes);
+        // In cold standby, autoDrain delivers the mail of that node.
+        await query(lab, lost, "postqueue -f || :");
         assert.equal(await activeNode(lab, successor), successor);
       } finally {
         await traffic.stop();
@@ -178,8 +180,10 @@ for (const suite of bothSuites("bookworm"))
       await loseWithBmc(lost, () => Promise.all([bmcs.vanish(lost), bmcs.power.off(lost)]));
     });
 
-    await t.test("a BMC hangs first, its device stays stopped, and then its node dies", async () => {
-      const lost = await placeAddress(lab, false);
+    await t.test("in cold standby, a BMC hangs first, its device stays stopped, and then its node dies", async () => {
+      const lost = await awaitStandbys(lab);
+      await project.configure({ standby: "cold" });
+      succeeded(await update(project));
       bmcs.hang(lost);
       await waitOn(lab, lost, "the device to stop", `crm_mon -1r | grep -q 'bmc-${lost}.*Stopped'`);
       const plan = await query(
