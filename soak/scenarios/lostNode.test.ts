@@ -10,6 +10,7 @@ import { sendMessages, startTraffic } from "../../harness/machines/mail";
 import { query, waitOn, waitSettled } from "../../harness/machines/observe";
 import { update } from "../../harness/machines/project";
 import { missingAfter, startRelay } from "../../harness/mail/relay";
+import { tls } from "../../harness/postfix/stack";
 import {
   activeNode,
   awaitStandbys,
@@ -60,6 +61,7 @@ for (const suite of bothSuites("bookworm"))
     const relay = await startRelay(lab);
     t.after(() => relay.stop());
     const project = await guideProject(t, lab, relaySettings);
+    await project.configure({}, { "tls.key": tls.key, "tls.cert": tls.cert });
     const check = async () => (await oursIn(project, ["explain", "--check", "--connect"])).stdout;
     const processes = () => onEveryNode(lab, "pidof corosync master; ip -4 -oneline address");
 
@@ -148,6 +150,14 @@ for (const suite of bothSuites("bookworm"))
       }
       assert.deepEqual(await processes(), before);
       assert.deepEqual(await remarksOn(project), []);
+    });
+
+    await t.test("the drill has a node fenced by its BMC", async () => {
+      const node = survivorsOf(await awaitStandbys(lab))[0]!;
+      const { code, stdout, stderr } = await oursIn(project, ["drill", "--kind", "fence", "--node", node]);
+      assert.equal(code, 0, stdout + stderr);
+      assert.deepEqual(bmcs.power.switchedOff, [node]);
+      await query(lab, node, pretendLoad);
     });
 
     const attempts = async (lost: string, since: number) => {
