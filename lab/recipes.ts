@@ -105,7 +105,7 @@ const kernelBuildPackages = ["linux-source", "gcc", "libc6-dev", "make", "flex",
 export const kernelRecipe: Recipe = {
   prefix: "kernel-",
   variant: "apt",
-  duration: "about ten minutes",
+  duration: "about a quarter of an hour",
   packages: kernelBuildPackages,
   hooks: [{ phase: "customize", script: script("kernel.sh"), args: kernelBuildPackages }],
 };

@@ -7,7 +7,7 @@ import { basePath, ensureBase } from "../base";
 import { run } from "../command";
 import { kernelRecipe } from "../recipes";
 
-/** Its build starts processes much faster than those of Debian 12 and 13. */
+/** Its kernel starts processes much faster than those of Debian 12 and 13. */
 const preferredRelease = "testing";
 
 /** A package can be missing from testing for weeks. */
