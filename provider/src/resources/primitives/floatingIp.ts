@@ -58,7 +58,7 @@ const schema = inputsOf<FloatingIpArgs>()({
 
 type Inputs = z.output<typeof schema>;
 
-const lifecycle = primitiveLifecycle<Inputs>({
+const { delete: deleteAddress, ...lifecycle } = primitiveLifecycle<Inputs>({
   toDeclaredPrimitive,
   assertNoConflict: assertNewAddressIsFree,
 
@@ -110,7 +110,7 @@ export const floatingIp = define<FloatingIpOutputs>()({
   ...lifecycle,
 
   async delete(request) {
-    await lifecycle.delete(request);
+    await deleteAddress(request);
     await removeEarlyTakeover(request.session, request.state);
   },
 
