@@ -294,7 +294,9 @@ def test_the_address_is_announced_each_second_after_a_move_and_then_every_ten():
 
 def test_the_address_is_announced_each_second_until_30_seconds_after_the_fencing():
     scene = Scene()
-    steps = [scene.step(addresses=(HELD,), are_all_online=False, has_unclean_node=second < 100) for second in range(160)]
+    steps = [
+        scene.step(addresses=(HELD,), are_all_online=False, has_unclean_node=second < 100) for second in range(160)
+    ]
     assert [second for second, action in enumerate(steps) if action] == [*range(129)]
 
 

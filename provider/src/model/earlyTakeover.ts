@@ -1,7 +1,7 @@
 /** When an address may move before its lost node is fenced, which the input `waitForFencing: false` asks for. */
 import { isIPv6 } from "node:net";
 import type { Primitive } from "./cib";
-import { isTrue } from "./placement";
+import { parseBoolean } from "./values";
 
 /** With this meta attribute, Pacemaker takes a resource on an unclean node for stopped. */
 export const quorumOnly = { requires: "quorum" } as const;
@@ -10,8 +10,8 @@ export const quorumOnly = { requires: "quorum" } as const;
  * Whether the start of the address fails while the lost node still answers for it. That failure would ban the new node,
  * so such an address waits for the fencing.
  */
-export const detectsDuplicate = ({ ip = "", nodad }: Readonly<Record<string, string | undefined>>): boolean =>
-  isIPv6(ip) && !isTrue(nodad);
+export const detectsDuplicate = ({ ip = "", nodad = "" }: Readonly<Record<string, string | undefined>>): boolean =>
+  isIPv6(ip) && parseBoolean(nodad) !== true;
 
 const storageAgents =
   /^ocf:[^:]+:(Filesystem|drbd|LVM|LVM-activate|iscsi|Raid1|mdraid|crypt|ZFS)$|^(systemd|service):.*\.(mount|automount)$/;
