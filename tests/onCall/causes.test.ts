@@ -95,6 +95,14 @@ const halfMail = (
 
 for (const suite of suites)
   describe(`a stopped member of a group (${suite})`, () => {
+    test("is reported as kept stopped by on-fail=stop", () => {
+      const stopped = halfMail(suite, (cib) => cib.replace(`<op id="mail_service-m"`, `$& on-fail="stop"`));
+      assert.deepEqual(causesOf(stopped, "mail").at(-1), {
+        why: "mail_service is kept stopped, because its monitor failed on node-01 (on-fail=stop)",
+        commands: ["pcs resource cleanup mail_service"],
+      });
+    });
+
     test("is reported as misconfigured, without advice to move the group", () => {
       const wrong = halfMail(
         suite,

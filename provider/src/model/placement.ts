@@ -2,7 +2,7 @@
 import { withoutOverriddenProperties } from "./propertyNames";
 import { child, children, parseXml, type XmlElement } from "./xml";
 import { indexConfiguration } from "./attributes";
-import { readOperationHistory, readUnsettledUnits, type UnsettledUnit } from "./history";
+import { readOperationHistory, readUnsettledUnits, type PastOperation, type UnsettledUnit } from "./history";
 import { createMemo, indexBy, type Lookup, type Memo } from "./lookup";
 import { sortByPrecedence, parseScore } from "./score";
 import { parseBoolean } from "./values";
@@ -63,6 +63,8 @@ export interface Placement {
    * nowhere until the failure is cleaned up.
    */
   readonly misconfigured: ReadonlySet<string>;
+  /** The last failed operation of each resource on each node. */
+  readonly failures: readonly PastOperation[];
   readonly unsettledUnits: readonly UnsettledUnit[];
   /** The elements of the configuration by id, used to resolve `id-ref` attributes and templates. */
   readonly byId: ReadonlyMap<string, XmlElement>;
@@ -85,6 +87,7 @@ export function parsePlacement(text: string): Placement {
   if (root.name !== "cib" || !configuration)
     throw new Error(`expected a <cib> with a <configuration>, found <${root.name}>`);
   const status = child(root, "status");
+  const history = readOperationHistory(root);
   const objects = new Map<string, PlacedObject>();
   collectObjects(child(configuration, "resources"), undefined, objects);
   return {
@@ -100,10 +103,9 @@ export function parsePlacement(text: string): Placement {
     ),
     byId: indexConfiguration(configuration).elements,
     misconfigured: new Set(
-      readOperationHistory(root)
-        .filter(({ exitCode }) => exitCode === notConfiguredExitCode)
-        .map(({ resource }) => resource),
+      history.filter(({ exitCode }) => exitCode === notConfiguredExitCode).map(({ resource }) => resource),
     ),
+    failures: history.filter(({ isFailure }) => isFailure),
     unsettledUnits: readUnsettledUnits(root),
     tags: new Map(
       children(child(configuration, "tags"), "tag").map((tag) => [

@@ -3,7 +3,7 @@ import { failCount } from "../../model/failures";
 import { resolveMeta } from "../../model/inherited";
 import { isTrue, primitivesIn } from "../../model/placement";
 import { infinityScore, formatScore, parseScore } from "../../model/score";
-import { children } from "../../model/xml";
+import { child, children } from "../../model/xml";
 import { joinWithAnd, outermostResourceOf, type Evidence, type NodeCause } from "./evidence";
 import { inlineRemedy, subjectIs, type Diagnostic } from "../diagnostic";
 import { clearHistoryRemedy } from "./clearHistory";
@@ -56,6 +56,21 @@ export function diagnoseMisconfiguration({ placement }: Evidence, id: string): D
         `after the failure is cleared`,
     ),
     remedy: clearHistoryRemedy(placement, "cleanup", id, "to clear it"),
+  };
+}
+
+/** Diagnoses a resource of which an operation with `on-fail=stop` has failed. Pacemaker then starts it on no node. */
+export function diagnoseStopOnFailure({ placement }: Evidence, id: string): Diagnostic | undefined {
+  const stopping = children(child(placement.objects.get(id)?.element, "operations"), "op")
+    .filter(({ attributes }) => attributes["on-fail"] === "stop")
+    .map(({ attributes }) => attributes.name);
+  const failure = placement.failures.find(({ resource, task }) => resource === id && stopping.includes(task));
+  if (!failure) return undefined;
+  return {
+    code: "fail-count",
+    nodes: [failure.node],
+    ...subjectIs(id, `kept stopped, because its ${failure.task} failed on ${failure.node} (on-fail=stop)`),
+    remedy: clearHistoryRemedy(placement, "cleanup", id, "to start it again"),
   };
 }
 

@@ -2,7 +2,13 @@
 import { findProperty } from "../../model/propertyNames";
 import { resolveMeta, commandToRemoveMeta } from "../../model/inherited";
 import { isFalse, isTrue, primitivesIn } from "../../model/placement";
-import { failCountCauses, nodeHealthCauses, diagnoseMisconfiguration, utilizationCauses } from "./capacity";
+import {
+  failCountCauses,
+  nodeHealthCauses,
+  diagnoseMisconfiguration,
+  diagnoseStopOnFailure,
+  utilizationCauses,
+} from "./capacity";
 import {
   colocationCauses,
   findUnmetDependencies,
@@ -174,9 +180,9 @@ function diagnoseNoNodeLeft(
   // The scores of a resource that is kept stopped for another reason say nothing about the nodes.
   if (hasOtherCause && unexplained.length > 0) return [];
   if (!usable.every(isExcluded)) return [];
-  // Failures on single nodes are only a symptom of a misconfiguration, and moving the group would not help.
-  const misconfigured = diagnoseMisconfiguration(evidence, id);
-  if (misconfigured && unexplained.length > 0) return [misconfigured];
+  // Failures on single nodes are only a symptom of a cause that excludes all nodes, and moving the group would not help.
+  const everywhere = diagnoseMisconfiguration(evidence, id) ?? diagnoseStopOnFailure(evidence, id);
+  if (everywhere && unexplained.length > 0) return [everywhere];
   // If an unavailable node may run the resource, the fix is to bring that node back, not to change the placement rules.
   const hasUnavailableCandidate = evidence.simulated.nodes.some(
     ({ name }) => !usable.includes(name) && !explained.has(name),
