@@ -69,7 +69,7 @@ test("an SmtpStack that does not wait for the fencing", async (t) => {
   });
 
   await t.test("turning it on restarts nothing, and then no start waits", async () => {
-    assert.doesNotMatch(await previewOf(project, program(early)), /\b(restarts?|moves?|stops?) /);
+    assert.match(await previewOf(project, program(early)), /in total.*: nothing starts, stops or moves/);
     await deploy(project, program(early));
     assert.deepEqual(await startsAfterLoss(lab), { waiting: [], early: parts });
     assert.match((await ours(lab, ["adopt"])).stdout, /new pacemaker\.SmtpStack\([^]*waitForFencing: false/);
