@@ -4,6 +4,7 @@ import * as pacemaker from "pulumi-pacemaker";
 const config = new pulumi.Config();
 const packages = config.getObject<string[]>("packages") ?? [];
 const main = config.getObject<Record<string, string>>("postfix");
+const nodes = config.getObject<pacemaker.ClusterHostArgs[]>("nodes");
 const tls = config.getSecretObject<{ key: string; cert: string }>("tls");
 
 // The two nodes come from `pacemaker:connection`. The third machine has the same login.
@@ -11,12 +12,15 @@ const login = new pulumi.Config("pacemaker").requireSecretObject<pacemaker.Conne
 
 const cluster = new pacemaker.Cluster("mail", {
   trustOnFirstUse: true,
+  nodes,
   packages: ["postfix", "drbd-utils", "nftables", ...packages],
   quorumDevice: {
     connection: { hosts: [config.require("quorumDevice")], privateKey: login.privateKey },
     // The watchdog's timeout follows these, and is 8 s instead of 35 s.
     timeout: 3000,
     sync_timeout: 6000,
+    preferActiveReplica: true,
+    machineId: config.get("quorumDeviceId"),
   },
   watchdog: { softdog: config.getBoolean("softdog") },
 });
@@ -26,7 +30,7 @@ const smtp = new pacemaker.SmtpStack("smtp", {
   ip: config.require("ip"),
   cidrNetmask: config.requireNumber("cidrNetmask"),
   healthCheck: { acceptsMail: true, network: true },
-  gracePeriod: config.get("gracePeriod"),
+  gracePeriod: config.get("gracePeriod") ?? "10s",
   autoDrain: true,
   meta: { "resource-stickiness": 100 },
   postfix: main || tls ? { main, tls } : undefined,

@@ -23,6 +23,11 @@ describe("examples/replicated-mail", () => {
     assert.equal(inputs("smtp_spool_disk").disk, "/dev/vdb");
   });
 
+  test("the active node wins a split, and open sessions get time to finish", () => {
+    assert.match(JSON.stringify(inputs("mail").quorumDevice), /"preferActiveReplica":true/);
+    assert.ok(example.registered.has("smtp-smtp_grace"));
+  });
+
   test("its timeouts are those that the soak and the bench run", () => {
     for (const [name, value] of Object.entries(shortTimeouts))
       assert.match(JSON.stringify(inputs("mail").quorumDevice), new RegExp(`"${name}":${value}\\b`));

@@ -147,6 +147,10 @@ describe("the inputs of a Cluster", () => {
     [{ nodes: [{ host: "10.0.0.1", addresses: ["127.0.1.1"] }] }, /is a loopback address/],
     [{ quorumDevice: { connection } }, /exactly one host, which is not a node/],
     [{ quorumDevice: {} }, /quorumDevice.connection/],
+    [
+      { quorumDevice: { connection: { hosts: ["10.0.0.9"] }, algorithm: "lms", preferActiveReplica: true } },
+      /preferActiveReplica cannot be combined/,
+    ],
     [{ quorumDevice: { connection: { hosts: ["10.0.0.9"] } }, quorum: { auto_tie_breaker: 1 } }, /cannot be combined/],
   ] as const)
     test(`${JSON.stringify(inputs)} is refused`, async () => {

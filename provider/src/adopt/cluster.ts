@@ -26,7 +26,7 @@ export async function adoptCluster(
       `${host.label}: it runs Debian's default cluster, or one without a name, which cannot be adopted. Run "adopt" without --cluster.`,
       host.address,
     );
-  const { quorumDevice: deviceTimeouts, ...options } = toOptionInputs(findUndeclaredOptions(new Map(), conf));
+  const { quorumDevice: deviceOptions, ...options } = toOptionInputs(findUndeclaredOptions(new Map(), conf));
   const startOnBoot = facts.enabledUnits.has("pacemaker");
   const watchdog = declareWatchdog(facts);
   const spec: ClusterSpec = {
@@ -44,7 +44,7 @@ export async function adoptCluster(
   const quorumDevice = device && {
     connection: { hosts: [device.address] },
     algorithm: device.algorithm,
-    ...deviceTimeouts,
+    ...deviceOptions,
   };
   const drift = findDrift({ ...survey, spec: { ...spec, quorumDevice } }, conf, nodes);
   const notes = device

@@ -55,6 +55,11 @@ export interface QuorumDeviceArgs {
    * twice `timeout`. The default of `watchdog.timeout` follows it, and so does the time of a takeover. Default 30000.
    */
   sync_timeout?: pulumi.Input<number | undefined>;
+  /**
+   * Whether the node with the promoted DRBD replica gets the vote if the two nodes lose each other. Otherwise the one
+   * with the lower id gets it, even if it cannot serve. A change restarts nothing. Default false.
+   */
+  preferActiveReplica?: pulumi.Input<boolean | undefined>;
   /** Identifies the machine, as for a node. Default: none. */
   machineId?: pulumi.Input<string | undefined>;
 }
@@ -179,7 +184,7 @@ export interface ClusterOutputs {
   credentials: ClusterCredentials | undefined;
   /** Nodes that were down during a change. The next `pulumi up` applies it to them. */
   pendingNodes: string[] | undefined;
-  /** By node: the differences from the declaration that a refresh found. The next `pulumi up` corrects them. */
+  /** By node, or by the host of the quorum device: the differences from the declaration that a refresh found. The next `pulumi up` corrects them. */
   drift: Record<string, string[]> | undefined;
   /** The options that a refresh found in corosync.conf, and that the program does not declare. They are left alone. */
   undeclaredOptions: Record<string, string> | undefined;

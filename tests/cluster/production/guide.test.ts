@@ -180,6 +180,8 @@ for (const suite of onlyOn("bookworm"))
         );
         await guide.follow("Monthly updates", active);
       });
+      const finish = guide.take("Monthly updates");
+      await eventually("the check to pass", () => guide.run(finish), 120);
       assert.notEqual(await activeNode(lab), active);
     });
 

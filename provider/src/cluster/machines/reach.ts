@@ -16,6 +16,8 @@ export interface ReachRequest {
   /** The key that an earlier run has recorded. A key in `connection.hostKeys` takes precedence. */
   readonly recordedKey: HostKey | undefined;
   readonly trustOnFirstUse: boolean;
+  /** Whether the machine is the host of the quorum device, whose `machineId` has another place in the inputs. */
+  readonly isDevice?: boolean;
   /** How long to wait for the machine to answer. With 0 it is tried once. */
   readonly waitSeconds: number;
 }
@@ -72,7 +74,7 @@ export async function reachHost(transport: Transport, reporter: Reporter, reques
 
 async function connect(
   transport: Transport,
-  { connection, address, recordedKey, trustOnFirstUse }: ReachRequest,
+  { connection, address, recordedKey, trustOnFirstUse, isDevice }: ReachRequest,
 ): Promise<ReachedHost> {
   const only = (key: HostKey | undefined): Connection => withHosts(connection, [address], () => key);
   const pinned = pinnedKey(connection, address);
@@ -91,10 +93,11 @@ async function connect(
       error.kind === "trust" &&
       error.host === address;
     if (!isChanged) throw error;
+    const example = isDevice ? `quorumDevice: { machineId: "2" }` : `nodes: [{ host: "${address}", machineId: "2" }]`;
     throw new PacemakerError(
       "trust",
       `${address}: the host key is not the one that was recorded at first contact. If the machine was rebuilt, declare that ` +
-        `with a new machineId, such as nodes: [{ host: "${address}", machineId: "2" }], or pin its new key.\n${error.message}`,
+        `with a new machineId, such as ${example}, or pin its new key.\n${error.message}`,
       address,
     );
   }

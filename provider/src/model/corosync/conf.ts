@@ -1,5 +1,6 @@
 /** Reads and changes the nodes, the options and the quorum device in corosync.conf. */
-import { allOptions, maxLinks, type Option } from "./options";
+import { hasOtherHeuristics, prefersActiveReplica, setActiveReplicaPreference } from "./activeReplica";
+import { activeReplicaPath, allOptions, maxLinks, type Option } from "./options";
 import {
   addSection,
   ensureSection,
@@ -70,10 +71,14 @@ export class CorosyncConf {
   get options(): Map<string, string> {
     return new Map(
       allOptions.flatMap((option) => {
-        const value = valueIn(sectionsOf(this.root, option), option.key);
+        const value = readOption(this.root, option);
         return value === undefined ? [] : [[option.path, value] as const];
       }),
     );
+  }
+
+  get hasOtherHeuristics(): boolean {
+    return hasOtherHeuristics(this.root);
   }
 
   get isTwoNode(): boolean {
@@ -150,10 +155,7 @@ export class CorosyncConf {
     return this.edited((root) => {
       for (const option of allOptions.filter(({ path }) => values.has(path))) {
         const value = values.get(option.path) === option.implicit ? undefined : values.get(option.path);
-        const sections = sectionsOf(root, option);
-        if (sections.length === 0 && value !== undefined && option.section !== "device")
-          sections.push(addSectionFor(root, option));
-        for (const section of sections) setValue(section, option.key, value);
+        writeOption(root, option, value);
       }
     });
   }
@@ -197,6 +199,19 @@ export function linkPort(options: ReadonlyMap<string, string>, link: number): nu
 
 /** A node without a name is known by its first address. */
 const nameOf = (node: Section): string => valueIn([node], "name") ?? valueIn([node], "ring0_addr") ?? "";
+
+function readOption(root: Section, option: Option): string | undefined {
+  if (option.path === activeReplicaPath) return prefersActiveReplica(root) ? "true" : undefined;
+  return valueIn(sectionsOf(root, option), option.key);
+}
+
+function writeOption(root: Section, option: Option, value: string | undefined): void {
+  if (option.path === activeReplicaPath) return setActiveReplicaPreference(root, value !== undefined);
+  const sections = sectionsOf(root, option);
+  if (sections.length === 0 && value !== undefined && option.section !== "device")
+    sections.push(addSectionFor(root, option));
+  for (const section of sections) setValue(section, option.key, value);
+}
 
 function sectionsOf(root: Section, { section, link }: Option): Section[] {
   if (section === "device") return sectionsAt(root, "quorum", "device");

@@ -8,6 +8,13 @@ export interface DeviceTimeouts {
   sync_timeout?: number | undefined;
 }
 
+export interface DeviceOptions extends DeviceTimeouts {
+  preferActiveReplica?: boolean | undefined;
+}
+
+/** This option stands for a whole section of corosync.conf. */
+export const activeReplicaPath = "quorumDevice.preferActiveReplica";
+
 /** corosync-qdevice's own defaults. */
 export const defaultDeviceTimeouts = { timeout: 10_000, sync_timeout: 30_000 } as const;
 
@@ -15,7 +22,7 @@ export const defaultDeviceTimeouts = { timeout: 10_000, sync_timeout: 30_000 } a
 export interface OptionInputs {
   totem?: OptionValues | undefined;
   quorum?: OptionValues | undefined;
-  quorumDevice?: DeviceTimeouts | undefined;
+  quorumDevice?: DeviceOptions | undefined;
   transport?:
     | {
         options?: OptionValues | undefined;
@@ -88,7 +95,15 @@ export const optionGroups = {
       wait_for_all: fixed(["1", "0"]),
     },
   },
-  quorumDevice: { section: "device", prefix: "", rules: { timeout: fixed("number"), sync_timeout: fixed("number") } },
+  quorumDevice: {
+    section: "device",
+    prefix: "",
+    rules: {
+      timeout: fixed("number"),
+      sync_timeout: fixed("number"),
+      preferActiveReplica: { ...reloaded(["true", "false"]), implicit: "false" },
+    },
+  },
   options: {
     section: "totem",
     prefix: "",
@@ -224,7 +239,9 @@ export function toOptionInputs(values: ReadonlyMap<string, string>): OptionInput
   };
   for (const option of allOptions) {
     const value = values.get(option.path);
-    if (value !== undefined) valuesOf(option)[option.name] = /^\d+$/.test(value) ? Number(value) : value;
+    if (value === undefined) continue;
+    const typed = /^\d+$/.test(value) ? Number(value) : value;
+    valuesOf(option)[option.name] = option.path === activeReplicaPath ? value === "true" : typed;
   }
   return inputs;
 }

@@ -5,7 +5,7 @@ import { PacemakerError } from "../../common/errors";
 import { CorosyncConf } from "../../model/corosync/conf";
 import { declaredOptions } from "../../model/corosync/options";
 import { checkClocks, checkNodes, checkOwnEntry, checkStartable, checkVersions } from "../../plan/formation/checks";
-import { checkDeviceTimeouts } from "../../plan/formation/deviceTimeouts";
+import { checkDeviceOptions } from "../../plan/formation/deviceOptions";
 import type { PlannedNode } from "../../plan/formation/spec";
 import { planSteps, restartsCorosync, type Step } from "../../plan/formation/steps";
 import { checkWatchdogTimeout, checkWatchdogVotes, declaredWatchdog } from "../../plan/formation/watchdog";
@@ -62,7 +62,7 @@ function planNew({ spec }: Survey, nodes: readonly PlannedNode[]): CorosyncConf 
     .reduce((conf, { name, addresses }) => conf.withNode(name, addresses), new CorosyncConf(""))
     .withDevice(declaredDevice(spec))
     .withOptions(declaredOptions(spec));
-  checkDeviceTimeouts(spec.clusterName, sketch);
+  checkDeviceOptions(spec.clusterName, sketch);
   const watchdog = declaredWatchdog(spec);
   if (watchdog) {
     checkWatchdogVotes(spec.clusterName, sketch);

@@ -5,6 +5,7 @@ import { declaredOptions } from "../../model/corosync/options";
 import { joiningBans } from "../../model/nodeSetup";
 import type { ClusterRecord } from "../../plan/formation/spec";
 import { recordNodes } from "./record";
+import { withDeviceDrift } from "./deviceDrift";
 import { findDrift, findUndeclaredOptions, formatDrift } from "./drift";
 import { withFirewallDrift } from "./firewall";
 import { findLostCluster, memberMachines, sessionOn, surveyCluster, type ClusterRequest, type Survey } from "./survey";
@@ -33,14 +34,14 @@ export async function refreshCluster(request: ClusterRequest): Promise<Refreshed
   const drift = await withFirewallDrift(
     survey,
     record.nodes,
-    withRejoinDrift(survey, findDrift(survey, conf, record.nodes)),
+    withDeviceDrift(survey, withRejoinDrift(survey, findDrift(survey, conf, record.nodes))),
   );
   const undeclared = findUndeclaredOptions(declaredOptions(spec), conf);
   const hasDrift = Object.keys(drift).length > 0;
   if (hasDrift)
     session.reporter.warn(
       spec.clusterName,
-      `the nodes are not as declared:\n${formatDrift(drift)}\n"pulumi up" restores them, or says what you have to decide.`,
+      `the machines are not as declared:\n${formatDrift(drift)}\n"pulumi up" restores them, or says what you have to decide.`,
     );
   if (undeclared.size > 0)
     session.reporter.warn(

@@ -93,6 +93,7 @@ export async function surveyCluster(
         address,
         recordedKey: known?.key,
         trustOnFirstUse: spec.trustOnFirstUse && isDeclared,
+        isDevice: address === spec.quorumDevice?.connection.hosts[0],
         waitSeconds: waitsForBoot && isDeclared && !known ? bootTimeoutSeconds : 0,
       });
       trustedKeys[address] = { key, machineId: machineId ?? known?.machineId };

@@ -1,6 +1,6 @@
 /** What a Cluster declares, and what its state records. */
 import type { Connection } from "../../common/connection";
-import type { DeviceTimeouts, OptionInputs } from "../../model/corosync/options";
+import type { DeviceOptions, OptionInputs } from "../../model/corosync/options";
 import type { Versions } from "../../model/machine";
 
 export interface DeclaredNode {
@@ -10,7 +10,7 @@ export interface DeclaredNode {
   machineId?: string | undefined;
 }
 
-export interface DeclaredDevice extends DeviceTimeouts {
+export interface DeclaredDevice extends DeviceOptions {
   connection: Connection;
   address?: string | undefined;
   algorithm: string;

@@ -6,7 +6,7 @@ import { allOptions, deviceOptions, selectOptions, wantedOptions } from "../../m
 import { findStartRefusal, tracksExpectedVotes, waitsForAll } from "../../model/corosync/votequorum";
 import { fencingWaitSeconds, type Watchdog } from "../../model/watchdog";
 import { checkStartable } from "./checks";
-import { checkDeviceTimeouts } from "./deviceTimeouts";
+import { checkDeviceOptions } from "./deviceOptions";
 import type { PlannedNode } from "./spec";
 import { checkWatchdogTimeout, checkWatchdogVotes, describeWatchdog } from "./watchdog";
 
@@ -213,7 +213,7 @@ class Planner {
     const keepsWatchdog = this.watchdog && (this.request.watchdogChange ?? this.request).watchdog;
     const step = keepsWatchdog ? { ...given, conf: given.conf.withoutTwoNode() } : given;
     if (!isDeepStrictEqual(deviceOptions(step.conf.options), deviceOptions(this.conf.options)))
-      checkDeviceTimeouts(this.request.clusterName, step.conf);
+      checkDeviceOptions(this.request.clusterName, step.conf);
     this.assertExpectedVotesFollow(step.conf);
     if (this.watchdog) checkWatchdogTimeout(this.request.clusterName, step.conf, this.watchdog);
     this.steps.push(step);

@@ -11,7 +11,7 @@ import {
   type Watchdog,
   type WatchdogDevice,
 } from "../../model/watchdog";
-import { deviceTimeoutMs } from "./deviceTimeouts";
+import { deviceTimeoutMs } from "./deviceOptions";
 import type { ClusterSpec } from "./spec";
 
 export function declaredWatchdog({ watchdog, quorumDevice }: ClusterSpec): Watchdog | undefined {

@@ -101,6 +101,7 @@ const shape = inputsOf<ClusterArgs & { resourceId?: string }>()({
       algorithm: z.enum(["ffsplit", "lms"], { error: `must be "ffsplit" or "lms"` }).default("ffsplit"),
       timeout: deviceTimeout.optional(),
       sync_timeout: deviceTimeout.optional(),
+      preferActiveReplica: flag.optional(),
       machineId,
     })
     .optional(),
@@ -140,6 +141,11 @@ export const clusterSchema = shape.superRefine((inputs, context) => {
       message: "must be exactly one host, which is not a node of the cluster",
     });
   if (hosts.length < 2) report({ path: ["quorumDevice"], message: "needs at least two nodes" });
+  if (device.preferActiveReplica === true && (hosts.length > 3 || device.algorithm === "lms"))
+    report({
+      path: ["quorumDevice", "preferActiveReplica"],
+      message: `cannot be combined with more than three nodes, or with the algorithm "lms"`,
+    });
   for (const option of Object.keys(quorum))
     if (option !== "wait_for_all")
       report({ path: ["quorum", option], message: "cannot be combined with a quorum device" });
