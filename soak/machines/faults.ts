@@ -14,15 +14,19 @@ export interface FaultContext {
 
 type Undo = () => Promise<unknown>;
 
-/** Drops DRBD's packets on the lab's bridge, because the machines' kernel has no packet filter. Returns what ends that. */
-export async function cutReplication(lab: Lab): Promise<Undo> {
-  const nft = (rules: string): Promise<string> =>
-    run(inNamespace(lab.namespace, ["chroot", basePath(lab.suite), "nft", rules]));
-  await nft(
-    "table bridge cut { chain drbd { type filter hook forward priority 0; tcp dport 7788 drop; tcp sport 7788 drop; }; }",
-  );
-  return () => nft("delete table bridge cut");
+/** Drops packets on the lab's bridge, where a reset of a machine does not end that. Returns what ends it. */
+async function dropOnBridge(lab: Lab, table: string, rules: string): Promise<Undo> {
+  const nft = (command: string): Promise<string> =>
+    run(inNamespace(lab.namespace, ["chroot", basePath(lab.suite), "nft", command]));
+  await nft(`table bridge ${table} { chain cut { type filter hook forward priority 0; ${rules}; }; }`);
+  return () => nft(`delete table bridge ${table}`);
 }
+
+export const cutReplication = (lab: Lab): Promise<Undo> =>
+  dropOnBridge(lab, "replication", "tcp dport 7788 drop; tcp sport 7788 drop");
+
+/** Both nodes still reach the quorum device. */
+export const cutCorosync = (lab: Lab): Promise<Undo> => dropOnBridge(lab, "corosync", "udp dport 5405 drop");
 
 /** An earlier fault may have taken one node away. */
 async function onReachableNodes(lab: Lab, script: string): Promise<void> {

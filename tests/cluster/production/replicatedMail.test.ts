@@ -6,11 +6,11 @@ import { test } from "node:test";
 import { onlyOn, succeeded } from "../../../harness/cluster";
 import { testLabName } from "../../../harness/cluster/labs";
 import { oursIn, remarksOn } from "../../../harness/commands/command";
-import { exampleProject } from "../../../harness/examples/life";
+import { replicatedMailProject } from "../../../harness/machines/example";
 import { deliver, sendMessages } from "../../../harness/machines/mail";
 import { clusterNodes, otherNode, query, waitRedundant } from "../../../harness/machines/observe";
 import { openMachines, update } from "../../../harness/machines/project";
-import { labDown, resetsOf, secondDiskDevice, startNode, stopNode } from "../../../lab";
+import { labDown, resetsOf, startNode, stopNode } from "../../../lab";
 import { assertPreviews, changesNodes, commonChanges, host, set, type Change } from "./previews";
 import { advance, location, placementAfter, standby } from "../config/scheduler";
 
@@ -34,18 +34,7 @@ for (const suite of onlyOn("bookworm"))
     await labDown(name);
     t.after(() => labDown(name));
     const { lab } = await openMachines({ name, suite }, console.log);
-    const config = {
-      ip: lab.floatingAddress,
-      disk: secondDiskDevice,
-      quorumDevice: lab.hosts[2]!,
-      softdog: "true",
-      gracePeriod: "10s",
-    };
-    const twoNodes = { ...lab, hosts: lab.hosts.slice(0, 2) };
-    const project = await exampleProject(t, twoNodes, { folder: "replicated-mail", config });
-    // The example trusts each host key at the first contact.
-    succeeded(await project.pulumi(["config", "rm", "--path", "pacemaker:connection.hostKeys"]));
-
+    const project = await replicatedMailProject(t, lab);
     succeeded(await update(project));
     const active = await waitRedundant(lab);
     assert.deepEqual(await remarksOn(project), []);
