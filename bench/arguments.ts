@@ -66,7 +66,7 @@ results.svg and the tables of docs/reference/measurements.md.
                      scale            many addresses (slow)
                      clusters         many clusters in one program (slow)
                      formation        from machines without a cluster to a greeting, beside pcs; a power cut (slow)
-                     replication      a dead node of a replicated spool, with default and with short timeouts (slow)
+                     replication      a dead node of examples/replicated-mail, beside a planned move (slow)
                      fencing          a power cut of the guide's program, with each kind of fencing, on virtual machines (slow)
                      placement        whether Postfix ever runs without its address
                      writers          whether concurrent writers lose changes (slow)

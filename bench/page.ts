@@ -6,8 +6,8 @@ import { costFigure, costMeasures, costPrograms } from "./costFigures";
 import { describeMachine } from "../harness/figures/machine";
 import { withTwoDigits, type Figures } from "./measure";
 import { keepalivedHead, keepalivedRows } from "./keepalived/table";
-import { costRatios, ratios, replicationRatios, type Derived } from "./ratios";
-import { deadNodes, replicationFigure } from "./replicationFigures";
+import { costRatios, ratios, replicationRatio, type Derived } from "./ratios";
+import { replicationFigures } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
 import { table } from "../harness/figures/table";
 import { likeKeepalived, takeoverFigure } from "./keepalivedFigures";
@@ -67,13 +67,17 @@ function requiresTable(figures: Figures): string {
 }
 
 function replicationTable(figures: Figures): string {
-  const rows = deadNodes.map((node, index): Row => [
-    `the ${node} node dies`,
-    replicationFigure("default", node),
-    replicationFigure("example", node),
-    replicationRatios[index],
-  ]);
-  return mediansTable(figures, ["seconds until a message is accepted", "defaults", "the example", "ratio"], rows);
+  return mediansTable(
+    figures,
+    ["seconds without an accepted message", "the example"],
+    [
+      ["the passive node dies", replicationFigures.passive],
+      ["the active node dies", replicationFigures.active],
+      ["of that, the timeouts", replicationFigures.timeouts],
+      ["a planned move", replicationFigures.move],
+      ["ratio of the rest to a planned move", replicationRatio],
+    ],
+  );
 }
 
 /** The first round hits the DC, and so has its own column. */

@@ -5,7 +5,7 @@ import { intakeFigure } from "./intakeFigures";
 import { takeoverFigure, takeoverOutages } from "./keepalivedFigures";
 import type { Figures } from "./measure";
 import { moveFigure } from "./movesFigures";
-import { deadNodes, replicationFigure } from "./replicationFigures";
+import { replicationFigures } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
 
@@ -21,12 +21,10 @@ const ratio = (what: string, above: string | string[], below: string): Derived =
   measured: (figures) => figures.ratio([above].flat(), [below]),
 });
 
-export const replicationRatios: readonly Derived[] = deadNodes.map((node) =>
-  ratio(
-    `dead ${node} node, the example's timeouts over the defaults`,
-    replicationFigure("example", node),
-    replicationFigure("default", node),
-  ),
+export const replicationRatio = ratio(
+  "a dead active node less the timeouts, over a planned move",
+  [replicationFigures.active, replicationFigures.timeouts],
+  replicationFigures.move,
 );
 
 export const intakeRatios: readonly Derived[] = (["cold", "hot"] as const).flatMap((standby) =>
@@ -135,7 +133,7 @@ export const comparisons: readonly Derived[] = [
   ...intakeRatios,
   ...moveRatios,
   ...keepalivedRatios,
-  ...replicationRatios,
+  replicationRatio,
   ...sizeRatios,
   ...costRatios.flat(),
 ];

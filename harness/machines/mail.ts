@@ -40,6 +40,8 @@ export async function sendMessages(lab: Lab, count: number): Promise<string[]> {
 
 export interface Traffic {
   readonly accepted: readonly string[];
+  /** When each of them was accepted, in milliseconds since the epoch. */
+  readonly times: readonly number[];
   /** Returns the Message-IDs of the messages that were accepted. */
   stop(): Promise<string[]>;
 }
@@ -49,11 +51,15 @@ export function startTraffic(lab: Lab, pauseMs = 3_000): Traffic {
   const client = startClient(lab, undefined, recipient);
   const nextId = messageIds();
   const accepted: string[] = [];
+  const times: number[] = [];
   let end = Date.now() + 1_800_000;
   const send = async (): Promise<string[]> => {
     while (Date.now() < end) {
       const id = nextId();
-      if ((await client.attempt(id)) === "accepted") accepted.push(id);
+      if ((await client.attempt(id)) === "accepted") {
+        accepted.push(id);
+        times.push(Date.now());
+      }
       await sleep(pauseMs);
     }
     client.close();
@@ -62,6 +68,7 @@ export function startTraffic(lab: Lab, pauseMs = 3_000): Traffic {
   const sending = send();
   return {
     accepted,
+    times,
     stop() {
       end = 0;
       return sending;

@@ -28,7 +28,7 @@ describe("examples/replicated-mail", () => {
     assert.ok(example.registered.has("smtp-smtp_grace"));
   });
 
-  test("its timeouts are those that the soak and the bench run", () => {
+  test("its timeouts are those that the soak runs", () => {
     for (const [name, value] of Object.entries(shortTimeouts))
       assert.match(JSON.stringify(inputs("mail").quorumDevice), new RegExp(`"${name}":${value}\\b`));
   });
