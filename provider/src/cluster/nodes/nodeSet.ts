@@ -276,7 +276,7 @@ function assertSameCluster(session: NodeClient, { host }: ClusterNode, { nodes }
 }
 
 /** Pairs a connected host with its Pacemaker node name, which is cached by address. */
-async function identifyNode(session: NodeClient, address: string, host: Host): Promise<ClusterNode> {
+export async function identifyNode(session: NodeClient, address: string, host: Host): Promise<ClusterNode> {
   let name = session.nodes.names.get(address);
   if (!name) {
     name = readNodeName(host);
