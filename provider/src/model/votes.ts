@@ -8,6 +8,10 @@ export interface Votes {
   readonly byNode: ReadonlyMap<string, number>;
   /** The votequorum flags, such as "2Node" and "WaitForAll". */
   readonly flags: readonly string[];
+  /** Set if a quorum device is configured, and gives no vote to the node on which the votes were read. */
+  readonly lacksDeviceVote?: true;
+  /** How many of the expected votes are not present. Undefined if all are. */
+  readonly absent?: number;
 }
 
 /** Parses the output of `corosync-quorumtool -s`. Returns undefined if the output has no vote counts. */
@@ -15,12 +19,16 @@ export function parseVotes(text: string): Votes | undefined {
   const readCount = (name: string): number => Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(text)?.[1]);
   const [total, needed] = [readCount("Total votes"), readCount("Quorum")];
   if (Number.isNaN(total + needed)) return undefined;
-  const rows = text.matchAll(/^\s+\d+\s+(\d+)\s+(?:\S+\s+)*?(\S+)(?: \(local\))?$/gm);
+  const rows = text.matchAll(/^\s+\d+\s+(\d+)\s+(?:\S+\s+)*?(\S+)(?: \((?:local|votes \d+)\))?$/gm);
+  const [, localName = ""] = /(\S+) \(local\)$/m.exec(text) ?? [];
+  const absent = readCount("Expected votes") - total;
   return {
     total,
     needed,
     byNode: new Map([...rows].map(([, votes, name]) => [name!, Number(votes)])),
     flags: parseQuorumFlags(text) ?? [],
+    ...(findNodesWithoutDeviceVote(text).includes(localName) && { lacksDeviceVote: true }),
+    ...(absent > 0 && { absent }),
   };
 }
 
