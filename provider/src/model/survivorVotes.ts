@@ -2,7 +2,6 @@
  * Determines whether each node that remains would keep quorum when others are lost. The nodes can count differently,
  * because each of them gets the vote of a quorum device through its own corosync-qdevice.
  */
-import { joinWithAnd } from "../causes/evidence";
 import { explainQuorumLoss, missingVoteRemedy, type Votes } from "./votes";
 
 /**
@@ -31,7 +30,7 @@ export function explainSurvivorQuorumLoss(
     }
   }
   const reasons = [
-    ...[...nodesByCause].map(([text, nodes]) => `${joinWithAnd(nodes)} would lose quorum: ${text}`),
+    ...[...nodesByCause].map(([text, nodes]) => `${nodes.join(", ")} would lose quorum: ${text}`),
     ...(unread.length > 0 ? [describeUnreadVotes(unread)] : []),
   ];
   return reasons.length > 0 ? reasons.join("; ") : undefined;
@@ -48,5 +47,5 @@ function describeRepair({ lacksDeviceVote, absent }: Votes): string {
 }
 
 const describeUnreadVotes = (nodes: readonly string[]): string =>
-  `the votes of ${joinWithAnd(nodes)} cannot be read, so it is not known whether quorum would remain there. ` +
+  `the votes of ${nodes.join(", ")} cannot be read, so it is not known whether quorum would remain there. ` +
   `Each node must be among the hosts of the connection, answer over ssh, and show its votes with "corosync-quorumtool -s"`;
