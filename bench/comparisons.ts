@@ -3,6 +3,7 @@ import { parseArgs } from "node:util";
 import { labReset, type Lab } from "../lab";
 import { smtpStack } from "../harness/cluster/stack";
 import type { Standby } from "../harness/postfix/standby";
+import { checkNames, prepareChecks } from "./check";
 import { LabStack } from "./failover";
 import { measureOutage, prepareForIntake } from "./intake";
 import { intakeFaults, intakeFigure, intakeStandbys } from "./intakeFigures";
@@ -52,6 +53,17 @@ async function prepareSpeed(lab: Lab, modules: Modules, cleanUp: (() => void)[])
   return benchmarks;
 }
 
+/** Both versions check one stack, which the commit has created. */
+async function prepareCheck(lab: Lab, modules: Modules, cleanUp: (() => void)[]): Promise<Benchmark[]> {
+  const measure = await prepareChecks(lab, modules.before, cleanUp);
+  return checkNames.flatMap((check) =>
+    versions.map((version) => {
+      const name = figureOf(check, version);
+      return { name, run: async () => ({ [name]: await measure(check, modules[version]) }) };
+    }),
+  );
+}
+
 /**
  * For each kind of standby, the commit creates a stack and the working tree upgrades it, which takes less time than a
  * second create. The commit never gets a state that the working tree has written.
@@ -88,6 +100,7 @@ function outageComparison<Fault extends string>(
 
 export const comparisons = {
   speed: { names: jobs.map(({ name }) => name), prepare: prepareSpeed },
+  check: { names: checkNames, prepare: prepareCheck },
   intake: outageComparison(intakeFaults, intakeFigure, measureOutage, { prepareLab: prepareForIntake }),
   moves: outageComparison(Object.keys(plainFaults), (standby, fault) => `${standby}, ${fault}`, measurePlainFault),
   readme: {
@@ -109,6 +122,7 @@ export const compareUsage = `Usage: npm run bench:compare -- COMMIT [ROUNDS] [--
 Measures COMMIT and the working tree in turns on one lab, in 5 rounds by default.
 
   --only speed    an up of an SmtpStack, and a preview of 300 addresses (default)
+  --only check    explain --check on the README's stack while it is healthy, with --host and in its project
   --only moves    the outages of a planned move, a kill and a hang, cold and hot (slow)
   --only readme   the same for the README's whole program, with a pulled cable, a dead port and its idle cost (slow)
   --only intake   the six outages of the part "intake" of npm run bench (slow)`;

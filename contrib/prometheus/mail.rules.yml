@@ -23,6 +23,14 @@ groups:
         annotations:
           summary: "The next failure in the cluster {{ $labels.cluster }} would be an outage."
 
+      - alert: MailOnOneDisk
+        # The replication of the spool is cut, the other node is down, or its copy is not complete.
+        expr: count by (cluster, node) (ha_cluster_pacemaker_node_attributes{name=~".+_alerts", value=~".*one-disk.*"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The mail that {{ $labels.node }} accepts is on one disk only."
+
       - alert: MailNodeUnclean
         expr: count by (cluster, node) (ha_cluster_pacemaker_nodes{status="unclean"} == 1)
         for: 3m

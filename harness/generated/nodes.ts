@@ -64,6 +64,7 @@ function answersOf(cluster: GeneratedCluster, node: string): Answer {
     }
     if (stdin.startsWith("import json\njobs")) return forLint;
     if (words.includes("greetSeconds")) return greeting;
+    if (words.includes("uname -n && ip")) return `${node}\n${addresses}`;
     if (words.includes("/proc/net/tcp")) return `${addresses}\n${smtpListener}`;
     if (words.includes("echo queue")) return emptyQueue;
     if (words.includes("--list-options")) return "";

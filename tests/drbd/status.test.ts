@@ -1,6 +1,7 @@
 /** What `status` and `explain` say about the replicas of a spool. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { formatDiagnostic } from "../../provider/src/diagnosis/diagnostic";
 import { describeReplicas, diagnoseReplicas } from "../../provider/src/diagnosis/replicas";
 import { parseCib } from "../../provider/src/model/cib";
 import type { ClusterStatus } from "../../provider/src/model/status";
@@ -20,7 +21,7 @@ const replicationOf = (states: string[], failures: object[] = []) =>
   );
 const replicasOf = (...states: string[]) => replicationOf(states).replicas;
 const remarksOn = (...states: string[]) =>
-  diagnoseReplicas(new Map([["spool", replicationOf(states)]])).map(({ text }) => text);
+  diagnoseReplicas(new Map([["spool", replicationOf(states)]])).map(formatDiagnostic);
 const waiting = (generation: number[]) =>
   `cs:WFConnection ro:Secondary/Unknown ds:Consistent/DUnknown\n${generationLine(generation)}\n`;
 
@@ -57,6 +58,7 @@ test("a replica that is being copied is behind", () => {
     "cs:SyncTarget ro:Secondary/Primary ds:Inconsistent/UpToDate",
   ];
   assert.deepEqual(remarksOn(...states), [
+    "the mail in spool is on one disk only",
     "the replica of spool on n2 is behind by 512 KiB (Inconsistent, SyncTarget), so n2 cannot take over",
   ]);
   assert.match(describeReplicas(replicasOf(...states)), /n2 behind \(Inconsistent\)/);
@@ -67,7 +69,7 @@ test("a node without its peer has the only copy, and a passive one does not coun
     "cs:WFConnection ro:Primary/Unknown ds:UpToDate/Outdated",
     "cs:StandAlone ro:Secondary/Unknown ds:UpToDate/DUnknown",
   ];
-  const [active, passive] = remarksOn(...states);
+  const [, active, passive] = remarksOn(...states);
   assert.match(active!, /other replica of spool is behind by 512 KiB: only n1 has all mail/);
   assert.match(passive!, /on n2 is not connected, and may be behind\. DRBD has given up connecting/);
   assert.equal(

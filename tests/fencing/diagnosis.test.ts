@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import { diagnoseFencing } from "../../provider/src/diagnosis/fencing";
 import { parseSimulatedStatus } from "../../provider/src/model/simulatedStatus";
@@ -115,3 +117,27 @@ test("Pacemaker has given up only after the last attempt", () => {
   assert.match(after(9), /still tries/);
   assert.match(after(10, "pending"), /still tries/);
 });
+
+interface UnfencedCase {
+  readonly name: string;
+  readonly resources: string;
+  readonly properties?: Record<string, string>;
+  readonly constraints?: readonly string[];
+  readonly levels?: readonly string[];
+  readonly unfenced: readonly string[];
+}
+
+// tests/python/test_alerts.py gives the same cases to the health check. In each, node-01 has the attribute rack=a.
+const cases = JSON.parse(readFileSync(join(__dirname, "fixtures/unfenced.json"), "utf8")) as UnfencedCase[];
+
+for (const { name, resources, properties = {}, constraints = [], levels = [], unfenced } of cases)
+  test(`the nodes that cannot be fenced: ${name}`, () => {
+    const text = remarks({
+      resources,
+      properties,
+      constraints: constraints.join(""),
+      more: `<fencing-topology>${levels.join("")}</fencing-topology>`,
+      attributes: { "node-01": { rack: "a" } },
+    });
+    assert.deepEqual([...new Set(text.match(/^\S+(?= could not be fenced)/gm))], unfenced);
+  });

@@ -1,4 +1,8 @@
 /** For each rule: clusters in which it finds something, with what that is about, and what ends it; and some that only look like it. */
+import type { HostReport } from "../../provider/src/model/hostReport";
+import { joinReports, type JointView } from "../../provider/src/model/jointView";
+import { parseStatus } from "../../provider/src/model/status";
+import { statusXml } from "../onCall/fakeHosts";
 import { fencingCases } from "./fencingCases";
 import { address, bans, device, levels, meta, postfix, primitive, unit, type Case, type Given } from "./given";
 import { described } from "../fencing/devices";
@@ -94,6 +98,16 @@ export function checkedStack({ operations = monitor(), values = {} } = {}): Give
   };
 }
 
+/** The view of a healthy node-01, and of a node-02 that has reported only this. */
+function viewWith(second: Partial<HostReport>): JointView {
+  const nodes = ["node-01", "node-02"];
+  const status = parseStatus(statusXml(nodes, { members: nodes, isQuorate: true }));
+  return joinReports([
+    { address: "a", node: "node-01", status },
+    { address: "b", node: "node-02", ...second },
+  ])!;
+}
+
 export const cases: Readonly<Record<string, Case>> = {
   "no-fencing": {
     has: [
@@ -167,6 +181,10 @@ export const cases: Readonly<Record<string, Case>> = {
       ["l1", undefined, { properties: watchdog, more: levels("power,watchdog") }],
     ],
     hasNot: [{ properties: watchdog, more: levels("power", "watchdog") }, { more: levels("power") }],
+  },
+  "nodes-disagree": {
+    has: [["node-02", undefined, { view: viewWith({ isCorosyncHung: true }) }]],
+    hasNot: [{ view: viewWith({}) }],
   },
   "quorum-ignored": {
     has: [

@@ -27,6 +27,7 @@ export interface Given {
   readonly nodes?: Readonly<Record<string, Partial<NodeSnapshot>>>;
   readonly quorumFlags?: readonly string[];
   readonly nodesWithoutDeviceVote?: readonly string[];
+  readonly view?: LintEvidence["view"];
   readonly longestOutage?: number;
   readonly deviceTrials?: LintEvidence["deviceTrials"];
   /** How many nodes. Default: 3. */
@@ -126,6 +127,7 @@ export function evidence(given: Given): LintEvidence {
     nodes: new Map(Object.entries(nodes).map(([name, look]) => [name, { ...silent, ...look }])),
     ...(nodesWithoutDeviceVote && { nodesWithoutDeviceVote }),
     ...(quorumFlags && { quorumFlags }),
+    ...(given.view && { view: given.view }),
     deviceTrials: given.deviceTrials ?? [],
     longestOutage: given.longestOutage,
   });

@@ -5,7 +5,6 @@ import { judge } from "../../provider/src/commands/explain/check";
 import { diagnoseNetwork } from "../../provider/src/diagnosis/network";
 import type { NetworkFault, Survey } from "../../provider/src/postfix/network";
 import { nightOn } from "./situations";
-import { isUnannounced } from "../../provider/src/model/addresses";
 
 const ip = "192.0.2.25";
 
@@ -24,10 +23,10 @@ const site = (isHolding: boolean, fault?: NetworkFault, fields: object = {}): Su
 });
 
 /** The stack runs on node-02, and node-03 is in standby. */
-async function check(surveys: Record<string, Survey | { error: string }>, splitOff: string[] = []) {
+async function check(surveys: Record<string, Survey | { error: string }>) {
   const inspection = nightOn("bookworm");
   const all = new Map(Object.entries({ "node-01": site(false), "node-02": site(true), ...surveys }));
-  const remarks = diagnoseNetwork(inspection, { addresses: [{ id: "mail_ip", ip, nic: "" }], surveys: all, splitOff });
+  const remarks = diagnoseNetwork(inspection, { addresses: [{ id: "mail_ip", ip, nic: "" }], surveys: all });
   const explanation = explainResources(inspection, ["mail"], [], [], remarks);
   const requested = requestedPrimitives(inspection, ["mail"]);
   const { state, summary } = await judge(
@@ -71,24 +70,8 @@ test("a node does not lack a route whose gateway is dead", async () => {
   );
 });
 
-test("an interface is no loopback because its name begins like one", () => {
-  assert.deepEqual(["lom1", "local0", "lo", "lo:1", "lo0", "dummy0"].filter(isUnannounced), [
-    "lo",
-    "lo:1",
-    "lo0",
-    "dummy0",
-  ]);
-});
-
 test("a flushed address is critical", async () => {
   assert.match(await check({ "node-02": site(false) }), /^failed CRITICAL node-02 does not have 192.0.2.25, although/);
-});
-
-test("a split in which both sides have the address is critical", async () => {
-  assert.equal(
-    await check({ "node-01": site(true) }, ["node-01"]),
-    `failed CRITICAL ${ip} is on node-01 and node-02 at once, because the cluster is split`,
-  );
 });
 
 test("a node that could not be tested is not OK", async () => {

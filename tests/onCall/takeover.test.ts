@@ -51,7 +51,7 @@ async function check(inspection: ClusterInspection): Promise<string> {
 function adviceIfBothHaveTheAddress(inspection: ClusterInspection): string[] {
   const survey = { report: { [ip]: { interface: "eth0" } }, held: [ip] };
   const surveys = new Map(["node-02", "node-01"].map((node) => [node, survey]));
-  const view = { addresses: [{ id: "smtp_ip", ip, nic: "" }], surveys, splitOff: [] };
+  const view = { addresses: [{ id: "smtp_ip", ip, nic: "" }], surveys };
   return diagnoseNetwork(inspection, view).map(({ text }) => text);
 }
 

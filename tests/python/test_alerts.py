@@ -6,90 +6,56 @@ from xml.etree import ElementTree
 
 import pytest
 
+from pulumi_pacemaker.check import replicas
 from pulumi_pacemaker.check.alerts import lacks_fencing_device
 from pulumi_pacemaker.pacemaker.locations import nodes_that_may_run
 
-PLACEMENTS = json.loads((Path(__file__).parent.parent / "fencing/fixtures/placements.json").read_text())
-WATCHDOG = {"have-watchdog": "true", "stonith-watchdog-timeout": "30s"}
+# The tests in tests/fencing give the same cases to the commands.
+FIXTURES = Path(__file__).parent.parent / "fencing/fixtures"
+PLACEMENTS = json.loads((FIXTURES / "placements.json").read_text())
+UNFENCED = json.loads((FIXTURES / "unfenced.json").read_text())
+NODES = ["node-01", "node-02", "node-03"]
 
 
 def pairs(values):
     return "".join(f'<nvpair name="{name}" value="{value}"/>' for name, value in values.items())
 
 
-def cib_with(resources, properties=None, constraints="", more="", nodes="abc"):
+def cib_with(resources, properties=None, constraints="", more=""):
     attributes = [{"rack": "a"}, {}, {"standby": "on"}]
     listed = "".join(
         f'<node uname="{node}"><instance_attributes>{pairs(values)}</instance_attributes></node>'
-        for node, values in zip(nodes, attributes)
+        for node, values in zip(NODES, attributes)
     )
     return ElementTree.fromstring(
         f"""<cib><configuration><crm_config>{pairs(properties or {})}</crm_config><nodes>{listed}</nodes>
         <resources>{resources}</resources><constraints>{constraints}</constraints>{more}</configuration>
-        <status><node_state uname="{nodes[1]}"><transient_attributes><instance_attributes>{pairs({"link": "up"})}
+        <status><node_state uname="{NODES[1]}"><transient_attributes><instance_attributes>{pairs({"link": "up"})}
         </instance_attributes></transient_attributes></node_state></status></cib>"""
     )
 
 
-def device(options, name="power", agent="fence_lab"):
-    attributes = f"<instance_attributes>{pairs(options)}</instance_attributes>"
-    return f'<primitive id="{name}" class="stonith" type="{agent}">{attributes}</primitive>'
+@pytest.mark.parametrize("case", UNFENCED, ids=lambda case: case["name"])
+def test_the_nodes_that_cannot_be_fenced(case):
+    levels = f"<fencing-topology>{''.join(case.get('levels', []))}</fencing-topology>"
+    cib = cib_with(case["resources"], case.get("properties"), "".join(case.get("constraints", [])), levels)
+    assert [node for node in NODES if lacks_fencing_device(cib, node)] == case["unfenced"]
 
 
-def lacking_in(cib):
-    return "".join(node for node in "abc" if lacks_fencing_device(cib, node))
+def test_a_cluster_without_any_fencing_has_an_alert_of_its_own():
+    assert not lacks_fencing_device(cib_with(""), "node-01")
 
 
-@pytest.mark.parametrize(
-    "options, properties, lacking",
-    [
-        ({"pcmk_host_list": "A,b"}, {}, "c"),
-        ({"pcmk_host_map": "a:c;b=2"}, {}, "c"),
-        ({"pcmk_host_list": "a"}, WATCHDOG, ""),
-        ({"pcmk_host_list": "a"}, {"have-watchdog": "true"}, "bc"),
-        ({"pcmk_host_list": "a", "pcmk_host_check": "none"}, {}, ""),
-        ({}, {}, ""),
-    ],
-)
-def test_a_node_that_no_device_names(options, properties, lacking):
-    assert lacking_in(cib_with(device(options), properties)) == lacking
-
-
-def test_a_cluster_without_a_device():
-    assert lacking_in(cib_with("")) == ""
-    assert lacking_in(cib_with("", WATCHDOG)) == ""
-    assert lacking_in(cib_with("", {**WATCHDOG, "stonith-watchdog-timeout": "0s"})) == "abc"
-
-
-def test_a_watchdog_device_names_its_nodes():
-    assert lacking_in(cib_with(device({"pcmk_host_list": "a b"}, "watchdog", "fence_watchdog"), WATCHDOG)) == "c"
-
-
-@pytest.mark.parametrize("banned, lacking", [("a", ""), ("bc", "a"), ("abc", "abc")])
-def test_a_device_that_no_other_node_may_run(banned, lacking):
-    bans = "".join(f'<rsc_location rsc="power" node="{node}" score="-INFINITY"/>' for node in banned)
-    assert lacking_in(cib_with(device({}), constraints=bans)) == lacking
-
-
-@pytest.mark.parametrize(
-    "levels, properties, lacking",
-    [
-        (["power,gone"], {}, "c"),
-        (["gone", "power"], {}, ""),
-        (["gone"], WATCHDOG, "c"),
-        (["gone", "watchdog"], WATCHDOG, ""),
-        (["watchdog", "gone"], WATCHDOG, "c"),
-        (["watchdog"], {}, "c"),
-    ],
-)
-def test_a_node_needs_a_level_that_works(levels, properties, lacking):
-    written = [f'<fencing-level index="{index + 1}" target="c" devices="{one}"/>' for index, one in enumerate(levels)]
-    topology = f"<fencing-topology>{''.join(reversed(written))}</fencing-topology>"
-    assert lacking_in(cib_with(device({}), properties, more=topology)) == lacking
+@pytest.mark.parametrize("device, is_reported", [("/dev/drbd7788", True), ("/dev/drbd778", False), ("/dev/vdb", False)])
+def test_only_the_spool_of_the_stack_counts_as_being_on_one_disk(monkeypatch, device, is_reported):
+    options = f"<instance_attributes>{pairs({'device': device})}</instance_attributes>"
+    cib = cib_with(f'<group id="g"><primitive id="spool" type="Filesystem">{options}</primitive><primitive id="mx"/></group>')
+    devices = "7788: cs:WFConnection ro:Primary/Unknown ds:UpToDate/Outdated C r-----"
+    monkeypatch.setattr(replicas, "read_text", {"/proc/drbd": devices}.get)
+    assert replicas.is_on_one_disk(cib, "mx") == is_reported
 
 
 @pytest.mark.parametrize("case", PLACEMENTS, ids=lambda case: case["name"])
 def test_the_nodes_that_may_run_a_device(case):
-    nodes = ["node-01", "node-02", "node-03"]
-    cib = cib_with(case["resources"], case.get("properties"), "".join(case["constraints"]), case.get("tags", ""), nodes)
+    cib = cib_with(case["resources"], case.get("properties"), "".join(case["constraints"]), case.get("tags", ""))
     assert sorted(nodes_that_may_run(cib, cib.find(".//primitive[@id='bmc']"))) == case["allowed"]

@@ -7,7 +7,7 @@ import { PacemakerError, type ErrorKind } from "../../provider/src/common/errors
 import { FakeCluster, failed, type FakeNode } from "./fakeCluster";
 import { sessionFor } from "../support/deployment";
 import { withoutTimers } from "../support/clock";
-import { findStrayHosts } from "../../provider/src/diagnosis/strayHosts";
+import { readJointView } from "../../provider/src/cluster/nodes/hostReports";
 
 const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
@@ -336,8 +336,5 @@ test("passes over a newly installed host that runs a cluster of its own, and rep
   );
   const observation = await observe(session);
   assert.equal(observation.clusterNode.node, "node-02");
-  assert.deepEqual(
-    (await findStrayHosts(session, observation)).map(({ code, subject }) => [code, subject]),
-    [["stray-host", "192.0.2.11"]],
-  );
+  assert.deepEqual((await readJointView(session)).view.disagreements, [{ kind: "stray", subject: "192.0.2.11" }]);
 });

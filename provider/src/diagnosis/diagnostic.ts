@@ -11,6 +11,7 @@ export type DiagnosticCode =
   // The whole cluster.
   | "cluster-maintenance"
   | "no-quorum"
+  | "undecided"
   | "no-device-vote"
   | "link-down"
   | "no-fencing-device"
@@ -27,7 +28,9 @@ export type DiagnosticCode =
   | "node-pending"
   | "node-unhealthy"
   | "outdated-files"
+  | "node-disagrees"
   | "stray-host"
+  | "foreign-host"
   | "refused-unit"
   | "nodes-offline"
   | "nodes-standby"
@@ -81,6 +84,10 @@ export type DiagnosticCode =
   | "certificate-expiry"
   | "postfix-differs"
   | "postfix-uncompared"
+  // A spool on DRBD.
+  | "split-brain"
+  | "one-copy"
+  | "replica-fault"
   // No specific cause was found.
   | "node-allowed"
   | "unknown-reason";

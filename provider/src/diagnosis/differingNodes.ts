@@ -24,14 +24,12 @@ export interface StackDifferences {
 /**
  * Compares the nodes for each requested stack that runs, and that does not accept differences.
  *
- * @param known what the stack's state accepts, if that has been read
- * @param readDeclared reads it otherwise. That is slow, so it is called only if the nodes differ.
+ * @param readDeclared reads what the stack's state accepts. That is slow, so it is called only if the nodes differ.
  */
 export async function compareWithActiveNodes(
   session: NodeClient,
   { cib, status }: ClusterInspection,
   requested: ReadonlySet<string>,
-  known: DeclaredDifferences | undefined,
   readDeclared: () => Promise<DeclaredDifferences>,
 ): Promise<StackDifferences[]> {
   const nodes = comparedNodes(status);
@@ -39,7 +37,7 @@ export async function compareWithActiveNodes(
     const [active] = stableNodesOf(status, addresses[0]!.id);
     if (!requested.has(id) || active === undefined || nodes.length < 2 || acceptsDifferences(cib, id)) return [];
     const { setups, unread } = await readPostfixSetups(session, nodes, instance);
-    const declared = known ?? (findSetupDifferences(setups).length > 0 ? await readDeclared() : undefined);
+    const declared = findSetupDifferences(setups).length + unread.size > 0 ? await readDeclared() : undefined;
     if (declared?.acceptingServices.includes(id)) return [];
     const perNode = declared?.perNode.get(postfixConfigFolder(instance));
     return [{ service: id, active, unread, differences: findSetupDifferences(setups, { reference: active, perNode }) }];

@@ -10,6 +10,7 @@ import {
   misusesWatchdogName,
   watchdogId,
 } from "../model/fencing";
+import { isTrue } from "../model/placement";
 import { findProperty } from "../model/propertyNames";
 import { levelsOf } from "../plan/stonithLevel";
 import { diagnoseUnusableNodes } from "./causes/notStarted";
@@ -81,8 +82,9 @@ function diagnoseDevices(inspection: ClusterInspection, node: string): Diagnosti
   const hasWatchdog = endsWithWatchdog && hasOwnWatchdog(inspection, node);
   const named = devices.filter((one) => mayFence(one, node)).map(({ id }) => [id]);
   const choices = (levels.length > 0 ? levels : named).filter(([first]) => !(hasWatchdog && first === watchdogId));
-  // `diagnoseCluster` reports a cluster without any device.
-  if (choices.length === 0 && (hasWatchdog || devices.length === 0)) return [];
+  // `diagnoseCluster` reports a cluster that has neither a device nor a watchdog.
+  const isUnequipped = devices.length === 0 && !isTrue(evidence.placement.properties["have-watchdog"]);
+  if (choices.length === 0 && (hasWatchdog || isUnequipped)) return [];
   const obstacles = choices.map((ids) =>
     ids.flatMap((id) => {
       const isLast = levels.length === 0 || ids === levels.at(-1);
@@ -92,7 +94,10 @@ function diagnoseDevices(inspection: ClusterInspection, node: string): Diagnosti
     }),
   );
   if (obstacles.some((found) => found.length === 0)) return [];
-  const unnamed: Obstacle = { text: `no fencing device names it. Add it to "hosts" of a StonithDevice` };
+  const unnamed: Obstacle =
+    devices.length > 0
+      ? { text: `no fencing device names it. Add it to "hosts" of a StonithDevice` }
+      : { text: "Pacemaker has no timeout for its watchdog", remedy: lintRemedy };
   return (choices.length > 0 ? obstacles.flat() : [unnamed]).map((obstacle, index) => ({
     ...obstacle,
     code: "unfenced-node",

@@ -1,22 +1,21 @@
 /** Reads the state of a cluster for the commands `explain`, `status` and `graph`. */
 import type { ClusterNode } from "../cluster/nodes/clusterNode";
-import { PacemakerError, type ErrorKind } from "../common/errors";
+import { readJointView } from "../cluster/nodes/hostReports";
 import { parseCib, type Cib } from "../model/cib";
 import { parseOperationHistory, type PastOperation } from "../model/history";
 import { parsePlacement } from "../model/placement";
 import { parseSimulatedStatus } from "../model/simulatedStatus";
-import { isStrayOf, type ClusterStatus } from "../model/status";
+import type { JointView } from "../model/jointView";
+import type { ClusterStatus } from "../model/status";
 import {
-  withNodeFailover,
+  isNodeLostError,
   parseToolOutput,
   runClusterCommand,
-  readStatus,
   readPartitionStatus,
   type NodeClient,
 } from "../cluster/nodes/nodeSet";
 import type { Evidence } from "./causes/evidence";
 import { simulate } from "../cluster/simulate";
-import { onEachNode } from "../cluster/nodes/onEach";
 import { withPrintableReasons } from "../cluster/nodes/cibSecrets";
 
 /** The state of a cluster at one moment, with everything that is needed to diagnose it. */
@@ -28,31 +27,32 @@ export interface ClusterInspection {
   readonly evidence: Evidence;
   /** The operation history from the CIB's status section, in chronological order. */
   readonly history: readonly PastOperation[];
+  /** What all hosts have said. It is missing if the inspection is made from the output of one node. */
+  readonly view?: JointView;
 }
 
-/**
- * The error kinds that can mean that no reachable node has quorum. If another host also rejects the login, the error
- * has the kind of that rejection.
- */
-const noQuorumErrorKinds: readonly ErrorKind[] = ["quorum", "trust", "auth", "rights"];
+export type LiveInspection = ClusterInspection & { readonly view: JointView };
+
+/** A status of this age is read again, so that it fits the CIB. It gets that old while another host does not answer. */
+const maxStatusAgeMs = 1000;
 
 /**
- * Reads the status, the CIB and the scheduler's scores from one node. If no reachable node has quorum, reads from the
- * largest partition.
+ * Asks all hosts, and reads the CIB and the scheduler's scores from the side with a live quorum. If no side has one,
+ * reads from the largest side. It starts again if that node is lost meanwhile.
  *
  * @throws PacemakerError if Pacemaker answers on no node.
  */
-export async function inspectCluster(session: NodeClient): Promise<ClusterInspection> {
+export async function inspectCluster(
+  session: NodeClient,
+  attemptsLeft = Math.min(2, session.connection.hosts.length),
+): Promise<LiveInspection> {
+  const { view, clusterNode, statusAgeMs } = await readJointView(session);
   try {
-    return await withNodeFailover(session, async (clusterNode, knownStatus) =>
-      inspectFromNode(clusterNode, knownStatus ?? (await readStatus(clusterNode))),
-    );
+    const status = statusAgeMs > maxStatusAgeMs ? await readPartitionStatus(clusterNode) : view.source.status;
+    return { ...(await inspectFromNode(clusterNode, status)), view };
   } catch (error) {
-    const wasReached = error instanceof PacemakerError && session.nodes.isReached;
-    if (!wasReached || !noQuorumErrorKinds.includes(error.kind)) throw error;
-    const [largest] = await readPartitions(session);
-    if (!largest) throw error;
-    return inspectFromNode(largest.clusterNode, largest.status);
+    if (attemptsLeft > 1 && isNodeLostError(error)) return inspectCluster(session, attemptsLeft - 1);
+    throw error;
   }
 }
 
@@ -85,22 +85,4 @@ export function parseInspection(
     history: parseOperationHistory(cibXml),
     evidence: { placement: parsePlacement(cibXml), simulated: parseSimulatedStatus(simulation), now },
   };
-}
-
-interface Partition {
-  readonly clusterNode: ClusterNode;
-  readonly status: ClusterStatus;
-}
-
-/** Returns each reachable node's view of the cluster. The view with the most online nodes comes first. */
-async function readPartitions(session: NodeClient): Promise<Partition[]> {
-  const views = await onEachNode(session, (clusterNode) =>
-    readPartitionStatus(clusterNode).then(
-      (status) => [{ clusterNode, status }],
-      () => [],
-    ),
-  );
-  const onlineCount = ({ status }: Partition): number => status.nodes.filter(({ online }) => online).length;
-  const members = views.filter((view) => !views.some((other) => isStrayOf(view.status, other.status)));
-  return members.sort((a, b) => onlineCount(b) - onlineCount(a));
 }

@@ -1,35 +1,32 @@
-/** Diagnoses the losses of redundancy that only corosync knows of: the vote of a quorum device, and a second link. */
+/** Diagnoses what only corosync and the other hosts know: disagreements, the vote of a quorum device, a second link. */
 import type { NodeClient } from "../cluster/nodes/nodeSet";
 import { queryNodes } from "../cluster/nodes/onEach";
 import { PacemakerError } from "../common/errors";
-import { findNodesWithoutDeviceVote, missingVoteRemedy } from "../model/votes";
+import type { JointView } from "../model/jointView";
+import { missingVoteRemedy } from "../model/votes";
 import { joinWithAnd } from "./causes/evidence";
 import type { Diagnostic } from "./diagnostic";
+import { diagnoseDisagreements } from "./disagreements";
 
-/** Finds nothing if the login user may not ask corosync. */
-export async function inspectMembership(session: NodeClient, node: string): Promise<Diagnostic[]> {
-  const found = await queryNodes(session, [node], async ({ host }) => {
-    const ask = (tool: string, rights: "cluster" | "none"): Promise<string> =>
-      host.exec([`/usr/sbin/${tool}`, "-s"], { rights, reads: true }).then(
-        ({ stdout }) => stdout,
-        (error: unknown) => {
-          if (error instanceof PacemakerError && error.kind === "rights") return "";
-          throw error;
-        },
-      );
+/** Finds no broken link if the login user may not ask corosync. */
+export async function inspectMembership(session: NodeClient, view: JointView): Promise<Diagnostic[]> {
+  const { node, isCorosyncHung } = view.source;
+  const links = await queryNodes(session, isCorosyncHung ? [] : [node], ({ host }) =>
     // The documented rules for sudo do not have corosync-cfgtool, and sudo would log each refusal.
-    const [votes, links] = await Promise.all([ask("corosync-quorumtool", "cluster"), ask("corosync-cfgtool", "none")]);
-    return diagnoseMembership(node, votes, links);
-  });
-  return found.get(node) ?? [];
+    host.exec(["/usr/sbin/corosync-cfgtool", "-s"], { rights: "none", reads: true }).then(
+      ({ stdout }) => stdout,
+      (error: unknown) => {
+        if (error instanceof PacemakerError && error.kind === "rights") return "";
+        throw error;
+      },
+    ),
+  );
+  return diagnoseMembership(view, links.get(node) ?? "");
 }
 
-/**
- * @param votes the output of `corosync-quorumtool -s` on the node
- * @param links that of `corosync-cfgtool -s`
- */
-export function diagnoseMembership(node: string, votes: string, links: string): Diagnostic[] {
-  const nodes = findNodesWithoutDeviceVote(votes);
+/** @param links the output of `corosync-cfgtool -s` on the view's source */
+export function diagnoseMembership(view: JointView, links: string): Diagnostic[] {
+  const { nodesWithoutDeviceVote: nodes, source } = view;
   const device: Diagnostic = {
     code: "no-device-vote",
     subject: "",
@@ -37,13 +34,14 @@ export function diagnoseMembership(node: string, votes: string, links: string): 
     text: `the quorum device gives no vote to ${joinWithAnd(nodes)}. ${missingVoteRemedy}`,
   };
   return [
+    ...diagnoseDisagreements(view),
     ...(nodes.length > 0 ? [device] : []),
     ...findBrokenLinks(links).map((link): Diagnostic => ({
       code: "link-down",
       subject: "",
-      nodes: [node],
+      nodes: [source.node],
       details: [link],
-      text: `corosync's link ${link} does not reach every node that is online. See "corosync-cfgtool -s" on ${node}`,
+      text: `corosync's link ${link} does not reach every node that is online. See "corosync-cfgtool -s" on ${source.node}`,
     })),
   ];
 }

@@ -1,7 +1,9 @@
 /** Diagnoses what keeps clients from a floating address although Pacemaker reports it as started. */
 import { quoteArgv } from "../common/quote";
+import { isUnannounced } from "../model/addresses";
 import { isHealthCheck, standingOf } from "../model/healthCheck";
-import { isUnclean } from "../model/status";
+import { addressKey } from "../model/network";
+import type { ClusterStatus } from "../model/status";
 import type { Attachment, NetworkFault } from "../postfix/network";
 import { stableNodesOf } from "../remotePostfix/intake";
 import type { FailedConnection, NetworkView, SurveyedAddress } from "../remotePostfix/network";
@@ -9,6 +11,7 @@ import { joinWithAnd } from "./causes/evidence";
 import { diagnoseOtherNodes } from "./causes/otherNodes";
 import { commandRemedy, type Diagnostic, type DiagnosticCode } from "./diagnostic";
 import type { ClusterInspection } from "./inspectCluster";
+import { isUndecided } from "./safeAdvice";
 
 /** One node's part in the survey of one address. */
 type Site = Attachment & { readonly node: string; readonly isHolding: boolean };
@@ -66,16 +69,8 @@ function describeFault(fault: NetworkFault, { interface: nic, mute = [], lost = 
 
 /** A finding with the code "network-outage" makes its subject count as failed. */
 export function diagnoseNetwork(inspection: ClusterInspection, view: NetworkView): Diagnostic[] {
-  const { addresses, surveys, splitOff } = view;
-  const split: Diagnostic = {
-    code: "network-fault",
-    subject: "",
-    nodes: splitOff,
-    text: `the cluster is split: Pacemaker also runs on ${joinWithAnd(splitOff)}, which ${inspection.from} takes for offline. Look at corosync's network`,
-    remedy: commandRemedy("corosync-cfgtool -s", ""),
-  };
+  const { addresses, surveys } = view;
   return [
-    ...(splitOff.length > 0 ? [split] : []),
     ...[...surveys].flatMap(([node, survey]): Diagnostic[] =>
       "error" in survey
         ? [
@@ -93,7 +88,7 @@ export function diagnoseNetwork(inspection: ClusterInspection, view: NetworkView
       );
       return [
         ...sites.flatMap((site) => diagnoseSite(inspection, address, site, sites)),
-        ...diagnoseHolders(inspection, address, sites, splitOff.length > 0),
+        ...diagnoseHolders(inspection, address, sites),
         ...diagnoseClaimants(address, surveys),
       ];
     }),
@@ -128,33 +123,63 @@ function diagnoseSite(
   ];
 }
 
-function diagnoseHolders(
-  { status }: ClusterInspection,
-  { id, ip }: SurveyedAddress,
-  sites: readonly Site[],
-  isSplit: boolean,
-): Diagnostic[] {
-  const holders = sites.filter(({ isHolding }) => isHolding);
-  const active = sites.find(({ node }) => stableNodesOf(status, id).includes(node));
-  const restart = commandRemedy(`pcs resource restart ${id}`, "");
+function diagnoseHolders(inspection: ClusterInspection, address: SurveyedAddress, sites: readonly Site[]): Diagnostic[] {
+  const { id, ip } = address;
+  const activeNodes = stableNodesOf(inspection.status, id);
+  const active = sites.find(({ node }) => activeNodes.includes(node));
+  const holders = [
+    ...sites.filter(({ isHolding }) => isHolding).map(({ node }) => node),
+    ...findUnsurveyedHolders(inspection, address, sites),
+  ];
   if (active && !active.isHolding) {
     const text = `${active.node} does not have ${ip}, although Pacemaker has started ${id} there`;
-    return [{ code: "network-outage", subject: id, nodes: [active.node], text, remedy: restart }];
+    const remedy = commandRemedy(`pcs resource restart ${id}`, "");
+    return [{ code: "network-outage", subject: id, nodes: [active.node], text, remedy }];
   }
   if (holders.length < 2) return [];
-  const nodes = holders.map(({ node }) => node);
-  // While its start is under way, the node that takes over from an unclean one is not yet the active one.
-  const stray = holders.find(({ node }) => isUnclean(status, node)) ?? holders.find((one) => one !== active)!;
-  const removal = quoteArgv(["ip", "address", "flush", "to", ip]);
-  return [
-    {
-      code: holders.filter((one) => !hasNoLink(one)).length > 1 ? "network-outage" : "network-fault",
-      subject: id,
-      nodes,
-      text: `${ip} is on ${joinWithAnd(nodes)} at once${isSplit ? ", because the cluster is split" : `. Remove it on ${stray.node}`}`,
-      ...(!isSplit && { remedy: commandRemedy(removal, "") }),
-    },
-  ];
+  const linked = holders.filter((node) => !sites.some((site) => site.node === node && hasNoLink(site)));
+  const finding = {
+    code: linked.length > 1 ? "network-outage" : "network-fault",
+    subject: id,
+    nodes: holders,
+    text: `${ip} is on ${joinWithAnd(holders)} at once`,
+  } as const;
+  // The Pacemaker of the other side would add the address again.
+  if (inspection.view?.disagreements.some(({ kind, subject }) => kind === "split" && holders.includes(subject)))
+    return [{ ...finding, text: `${finding.text}, because the cluster is split` }];
+  if (isUndecided(inspection)) return [finding];
+  const strays = joinWithAnd(findStrayHolders(inspection.status, holders, activeNodes));
+  const remedy = commandRemedy(quoteArgv(["ip", "address", "flush", "to", ip]), "");
+  return [{ ...finding, text: `${finding.text}. Remove it on ${strays}`, remedy }];
+}
+
+/**
+ * Returns the hosts that have the address although the survey has not reached them, as when Pacemaker is stopped there.
+ * If one of them is outside the cluster, an active node that could not be asked at all is taken to have it too.
+ */
+function findUnsurveyedHolders(
+  { status, view }: ClusterInspection,
+  { id, ip }: SurveyedAddress,
+  sites: readonly Site[],
+): string[] {
+  if (!view) return [];
+  const holders = [...view.addressesByNode]
+    .filter(([, held]) => held.some((one) => addressKey(one.ip) === ip && !isUnannounced(one.nic)))
+    .map(([node]) => node);
+  const hasOutsider = holders.some((node) => !isMember(status, node));
+  const unasked = hasOutsider ? stableNodesOf(status, id).filter((node) => !view.addressesByNode.has(node)) : [];
+  return [...holders, ...unasked].filter((node) => !sites.some((site) => site.node === node));
+}
+
+const isMember = ({ nodes }: ClusterStatus, node: string): boolean =>
+  nodes.some(({ name, online, pending, unclean }) => name === node && online && !pending && !unclean);
+
+/** Returns the holders that should give the address up. One always keeps it. */
+function findStrayHolders(status: ClusterStatus, holders: readonly string[], active: readonly string[]): string[] {
+  // While its start is under way, the node that takes over is not yet the active one.
+  const members = holders.filter((node) => isMember(status, node));
+  const keeper = members.find((node) => active.includes(node)) ?? members.at(-1) ?? holders.at(-1);
+  return holders.filter((node) => node !== keeper);
 }
 
 function diagnoseClaimants({ id, ip }: SurveyedAddress, surveys: NetworkView["surveys"]): Diagnostic[] {

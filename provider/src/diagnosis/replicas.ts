@@ -1,21 +1,35 @@
 /** Diagnoses a spool on DRBD whose two replicas do not both have all of its mail. */
-import { splitBrainRemedy } from "../model/drbd/remedies";
+import { splitBrainCommands, splitBrainRemedy } from "../model/drbd/remedies";
 import type { Standing } from "../model/drbd/standing";
-import { isConnected } from "../model/drbd/state";
+import { hasOneCopy, isConnected } from "../model/drbd/state";
 import type { JudgedReplica, Replicas, Replication } from "../remotePostfix/replicas";
-import type { Diagnostic } from "./diagnostic";
+import { inlineRemedy, type Diagnostic } from "./diagnostic";
 
-/** Returns a remark for each replica that is behind or has failed, and for each that has lost the other one. */
+export const hasSplitBrain = ({ replicas }: Replication): boolean =>
+  Object.values(replicas).some(({ standing }) => standing === "diverged");
+
+/**
+ * Returns a remark if the mail is on one disk, one for each replica that is behind or has failed, and one for each that
+ * has lost the other one.
+ */
 export function diagnoseReplicas(replicationBySpool: ReadonlyMap<string, Replication>): Diagnostic[] {
-  return [...replicationBySpool].flatMap(([spool, { name, replicas, failedStarts }]) => {
+  return [...replicationBySpool].flatMap(([spool, replication]): Diagnostic[] => {
+    const { name, replicas, failedStarts } = replication;
     const remark = (nodes: string[], text: string | undefined): Diagnostic[] =>
-      text === undefined ? [] : [{ code: "smtp-remark", subject: spool, nodes, details: ["replica"], text }];
-    if (Object.values(replicas).some(({ standing }) => standing === "diverged"))
-      return remark(
-        Object.keys(replicas),
-        `the replicas of ${spool} have a split brain: each has changes that the other one lacks. ${splitBrainRemedy(name)}`,
-      );
+      text === undefined ? [] : [{ code: "replica-fault", subject: spool, nodes, text }];
+    if (hasSplitBrain(replication))
+      return [
+        {
+          code: "split-brain",
+          subject: spool,
+          nodes: Object.keys(replicas),
+          text: `the replicas of ${spool} have a split brain: each has changes that the other one lacks`,
+          remedy: inlineRemedy(splitBrainCommands(name), () => `. ${splitBrainRemedy(name)}`),
+        },
+      ];
+    const oneCopy: Diagnostic = { code: "one-copy", subject: spool, text: `the mail in ${spool} is on one disk only` };
     return [
+      ...(Object.values(replicas).some(hasOneCopy) ? [oneCopy] : []),
       ...Object.entries(failedStarts).flatMap(([node, reason]) =>
         remark(
           [node],

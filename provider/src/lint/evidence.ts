@@ -1,6 +1,7 @@
 /** Defines the input and the result of the rules of `pulumi-pacemaker lint`, and helpers that the rules share. */
 import { isFencingDevice, parseCib, type Cib, type ConfiguredOperation, type Primitive } from "../model/cib";
 import { isPcsDuration, parseDuration } from "../model/duration";
+import type { JointView } from "../model/jointView";
 import type { NodeAddress } from "../model/network";
 import { parsePlacement, type Placement } from "../model/placement";
 import { configurationOf, parseSettingSet } from "../model/settings";
@@ -27,6 +28,8 @@ export interface LintEvidence {
   readonly quorumFlags?: readonly string[];
   /** The nodes to which the quorum device gives no vote. */
   readonly nodesWithoutDeviceVote?: readonly string[];
+  /** What all hosts have said. Only the command `lint` asks them. */
+  readonly view?: JointView;
   /** What the agents of the enabled fencing devices have answered. Only the command `lint` asks them. */
   readonly deviceTrials?: readonly DeviceTrial[];
   /** The longest outage that has been promised to the users of the services, in milliseconds. */

@@ -2,9 +2,11 @@
  * Lists and runs all lint rules. Rule names must never change, because users ignore rules by name.
  * docs/reference/cli.md has a section for each rule.
  */
+import { isUndecided } from "../diagnosis/safeAdvice";
 import { afterPostfixRules } from "./rules/afterPostfix";
 import { clusterRules } from "./rules/cluster";
 import { constraintRules } from "./rules/constraints";
+import { disagreementRules } from "./rules/disagreements";
 import { earlyTakeoverRules } from "./rules/earlyTakeover";
 import type { LintEvidence, LintProblem, LintRule } from "./evidence";
 import { healthCheckRules } from "./rules/healthCheck";
@@ -19,6 +21,7 @@ import { fencingDeviceRules } from "./rules/fencingDevices";
 type Rules = Readonly<Record<string, LintRule>>;
 
 const findingRules: Rules = {
+  ...disagreementRules,
   ...clusterRules,
   ...fencingDeviceRules,
   ...resourceRules,
@@ -63,7 +66,15 @@ export function runRecommendationRules(evidence: LintEvidence, ignored: readonly
 }
 
 function applyRules(selectedRules: Rules, evidence: LintEvidence, ignored: readonly string[]): Finding[] {
-  return Object.entries(selectedRules).flatMap(([name, rule]) =>
+  const findings = Object.entries(selectedRules).flatMap(([name, rule]) =>
     ignored.includes(name) ? [] : rule(evidence).map((problem) => ({ name, ...problem })),
   );
+  return isUndecided(evidence) ? findings.map(withoutFix) : findings;
+}
+
+/** Most fixes stop or remove something, and the finding rests on the word of one side. */
+function withoutFix(finding: Finding): Finding {
+  const { name, object, why } = finding;
+  if (name in disagreementRules) return finding;
+  return { name, object, why, otherwise: "Run lint again for the fix when the hosts agree." };
 }

@@ -6,7 +6,7 @@ import type { PostfixSetup } from "./sync";
 type NodeText = readonly [text: string, setup: PostfixSetup];
 
 /** Matches a node's host name in any domain. postfix/setup.py has the same pattern, for the content of files. */
-function ownNamePattern({ names }: PostfixSetup): RegExp {
+export function ownNamePattern({ names }: Pick<PostfixSetup, "names">): RegExp {
   const hosts = names
     .map((name) => name.split(".")[0]!)
     .filter((host) => host !== "" && host !== "localhost")

@@ -1,5 +1,5 @@
 /** Runs the survey of the network on the nodes, and connects to the floating addresses from this machine. */
-import { readPartitionStatus, type NodeClient } from "../cluster/nodes/nodeSet";
+import type { NodeClient } from "../cluster/nodes/nodeSet";
 import { queryNodes } from "../cluster/nodes/onEach";
 import { floatingAddressesOf, floatingAddressOf, isClusterManagedInterface, isUnannounced } from "../model/addresses";
 import type { Cib } from "../model/cib";
@@ -17,10 +17,8 @@ export interface SurveyedAddress {
 
 export interface NetworkView {
   readonly addresses: readonly SurveyedAddress[];
-  /** By node. A node that ssh does not reach is missing. */
+  /** By node. A node that ssh does not reach, or whose Pacemaker does not answer, is missing. */
   readonly surveys: ReadonlyMap<string, Survey | { readonly error: string }>;
-  /** The nodes that count as offline, but run a partition of their own. */
-  readonly splitOff: readonly string[];
 }
 
 /** Returns the floating IPs to test: not cloned, not link-local, and not on a loopback, dummy or managed interface. */
@@ -39,7 +37,7 @@ function findAddresses({ primitives, groups }: Cib): SurveyedAddress[] {
 /** Each node first describes itself. It then compares itself with the others, and asks their hosts too. */
 export async function surveyNetwork(
   session: NodeClient,
-  view: ClusterView & { readonly from: string },
+  view: ClusterView,
   isRequested: (id: string) => boolean = () => true,
 ): Promise<NetworkView> {
   const { cib, status } = view;
@@ -60,26 +58,13 @@ export async function surveyNetwork(
       });
       return "output" in result ? result.output : result;
     });
-  const [described, splitOff] = await Promise.all([
-    survey(addresses.length > 0 ? status.nodes.map(({ name }) => name) : [], () => ({ scope })),
-    findSplitOff(session, view),
-  ]);
+  const described = await survey(addresses.length > 0 ? status.nodes.map(({ name }) => name) : [], () => ({ scope }));
   const surveys = await survey([...described.keys()], (node) => ({
     scope,
     peers: [...described].flatMap(([other, one]) => (other !== node && "report" in one ? [one.report] : [])),
     macs: [...described.values()].flatMap((one) => ("report" in one ? (one.macs ?? []) : [])),
   }));
-  return { addresses, surveys, splitOff };
-}
-
-async function findSplitOff(session: NodeClient, { status, from }: ClusterView & { from: string }): Promise<string[]> {
-  const offline = status.nodes.filter(({ online, isRemote }) => !online && !isRemote).map(({ name }) => name);
-  const views = await queryNodes(session, offline, (one) => readPartitionStatus(one).catch(() => undefined));
-  return offline.filter((node) => {
-    const isOnline = (wanted: string): boolean | undefined =>
-      views.get(node)?.nodes.find(({ name }) => name === wanted)?.online;
-    return isOnline(node) === true && isOnline(from) === false;
-  });
+  return { addresses, surveys };
 }
 
 export type FailedConnection = SmtpProbe & { readonly port: number; readonly reason: string };

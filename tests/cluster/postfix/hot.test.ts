@@ -40,6 +40,7 @@ import {
 } from "../../../harness/postfix/stack";
 import { inMaintenance } from "../../../harness/intake/stack";
 import { checkLine } from "../../../harness/commands/command";
+import { testLostDaemons } from "./lostDaemons";
 
 const suite = oneSuite("trixie");
 
@@ -236,6 +237,8 @@ test(`a hot standby with a Postfix configuration and a health check (${suite})`,
     const holders = { ...verdict.delivered, ...verdict.queued };
     assert.ok(from in holders && to in holders, JSON.stringify(verdict));
   });
+
+  await testLostDaemons(t, lab);
 
   await t.test("a destroy removes the check from every node", async () => {
     succeeded(await project.destroy());

@@ -21,8 +21,18 @@ const pacemakerDownKinds: readonly ErrorKind[] = ["quorum", "timeout", "cluster"
 interface HostAnswer {
   readonly report: HostReport;
   readonly clusterNode?: ClusterNode;
+  /** When the status arrived, by `performance.now()`. */
+  readonly statusAt?: number;
   /** Why the report has no status. */
   readonly error?: PacemakerError;
+}
+
+export interface JointReading {
+  readonly view: JointView;
+  /** The source of the view. */
+  readonly clusterNode: ClusterNode;
+  /** How long the other hosts have taken since the source's status arrived. */
+  readonly statusAgeMs: number;
 }
 
 /** Rejects if the time for all hosts ends before the work does. */
@@ -34,7 +44,7 @@ type InTime = <Value>(work: Promise<Value>) => Promise<Value>;
  *
  * @throws PacemakerError if Pacemaker answers on no host.
  */
-export async function readJointView(session: NodeClient): Promise<{ view: JointView; clusterNode: ClusterNode }> {
+export async function readJointView(session: NodeClient): Promise<JointReading> {
   const answers = await askAllHosts(session);
   const view = joinReports(answers.map(({ report }) => report));
   if (!view)
@@ -42,9 +52,9 @@ export async function readJointView(session: NodeClient): Promise<{ view: JointV
       session.connection.hosts,
       new Map(answers.map(({ report, error }) => [report.address, error!])),
     );
-  const clusterNode = answers.find(({ report }) => report === view.source)!.clusterNode!;
-  directSession(session, view, clusterNode, answers);
-  return { view, clusterNode };
+  const { clusterNode, statusAt } = answers.find(({ report }) => report === view.source)!;
+  directSession(session, view, clusterNode!, answers);
+  return { view, clusterNode: clusterNode!, statusAgeMs: performance.now() - statusAt! };
 }
 
 function directSession(
@@ -95,7 +105,7 @@ async function askHost(session: NodeClient, address: string, inTime: InTime, onS
       clusterNode = await inTime(identifyNode(session, address, host));
       const status = await inTime(readPartitionStatus(clusterNode));
       onStatus();
-      return { clusterNode, report: { address, node: clusterNode.node, status } };
+      return { clusterNode, statusAt: performance.now(), report: { address, node: clusterNode.node, status } };
     } catch (cause) {
       const error = asPacemakerError(cause);
       const isPacemakerDown = pacemakerDownKinds.includes(error.kind);

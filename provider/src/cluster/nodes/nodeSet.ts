@@ -69,6 +69,14 @@ export class NodeSet {
     };
   }
 
+  /** Sends commands to the node that another set of the same hosts has chosen, and avoids the hosts that it avoids. */
+  followChoiceOf({ chosen, clusterNode, deprioritizedHosts }: NodeSet): void {
+    for (const address of deprioritizedHosts) this.deprioritizedHosts.add(address);
+    if (this.chosen || !chosen || !clusterNode) return;
+    this.chosen = chosen;
+    this.clusterNode = clusterNode;
+  }
+
   /** Returns the same hosts behind another transport. The names that were looked up are shared. */
   withTransport(open: OpenHost): NodeSet {
     return new NodeSet(this.connection, open, this.names, this.unitNames);

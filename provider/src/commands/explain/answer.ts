@@ -39,6 +39,7 @@ import { diagnoseUnguardedNodes } from "../../diagnosis/unguardedNodes";
 import { findStackMembers } from "../../postfix/stacks";
 import { formatTimestamp } from "../format/time";
 import { diagnoseFencing } from "../../diagnosis/fencing";
+import { isUndecided, withSafeAdvice } from "../../diagnosis/safeAdvice";
 import { clearHistoryRemedy } from "../../diagnosis/causes/clearHistory";
 
 /** The state of one resource, and the causes of that state. */
@@ -158,7 +159,8 @@ export function explainResources(
     ...diagnoseUnguardedNodes(inspection, primitives),
     ...smtp.flatMap(collectSmtpRemarks),
     ...standbys.flatMap(diagnoseUnfitStandby),
-    ...unmanaged.map(diagnoseUnmanagedService),
+    // Another side may have started these.
+    ...(isUndecided(inspection) ? [] : unmanaged.map(diagnoseUnmanagedService)),
     ...nodeRemarks,
     ...(requested.length > 0
       ? []
@@ -167,7 +169,7 @@ export function explainResources(
   ];
   const result = {
     answers: tested,
-    remarks: uniqueDiagnostics(remarks, findingKey).filter((remark) => !causeKeys.has(findingKey(remark))),
+    remarks: uniqueDiagnostics(withSafeAdvice(inspection, remarks), findingKey).filter((remark) => !causeKeys.has(findingKey(remark))),
     smtp,
     standbys,
     healthChecks,
@@ -201,7 +203,7 @@ export function withTestResults(
     ...answer,
     state: answer.state === "runs" ? "failed" : answer.state,
     wrong: [...new Set([...answer.wrong, ...faults.flatMap(({ ids }) => ids)])],
-    causes: [...answer.causes, ...faults.map(({ cause }) => cause)],
+    causes: withSafeAdvice(inspection, [...answer.causes, ...faults.map(({ cause }) => cause)]),
     elsewhere: [],
   };
 }
@@ -338,11 +340,9 @@ export function explainResource(inspection: ClusterInspection, id: string, isReq
         ? []
         : diagnoseOtherNodes(evidence, id).map(({ node, why }) => ({
             node,
-            why: why.map((cause) =>
+            why: withSafeAdvice(inspection, why).map((cause) =>
               cause.code === "unknown-reason"
-                ? (primitives
-                    .map((primitive) => diagnoseNotInstalled(inspection, primitive, [node]))
-                    .find((missing) => missing !== undefined) ?? cause)
+                ? (withSafeAdvice(inspection, primitives.flatMap((one) => diagnoseNotInstalled(inspection, one, [node]) ?? []))[0] ?? cause)
                 : cause,
             ),
           })),
@@ -355,8 +355,8 @@ export function explainResource(inspection: ClusterInspection, id: string, isReq
       : rankCauses(inspection, affected, findings, isRequested);
   return {
     ...common,
-    causes,
-    evidence: [...observations.map(formatDiagnostic), ...describeRecentEvents(inspection, wrong)],
+    causes: withSafeAdvice(inspection, causes),
+    evidence: [...withSafeAdvice(inspection, observations).map(formatDiagnostic), ...describeRecentEvents(inspection, wrong)],
     elsewhere: [],
   };
 }

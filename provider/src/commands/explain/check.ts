@@ -53,18 +53,31 @@ export async function judge(
   const { inspection, explanation, unread } = subject;
   const { services, guards } = classifyPrimitives(subject);
   const outages = findOutages(subject, services);
-  if (outages.length > 0) return checkResult("CRITICAL", outages);
+  const gravest = describeRemarks(explanation, "split-brain", "undecided");
+  const disagreements = describeRemarks(explanation, "node-disagrees");
+  if (outages.length > 0) return checkResult("CRITICAL", [...gravest, ...outages, ...disagreements]);
   const unknown = [...unread, ...describeOutcomes(explanation, "unknown")];
-  if (unknown.length > 0) return checkResult("UNKNOWN", unknown);
+  if (unknown.length > 0) return checkResult("UNKNOWN", [...gravest, ...disagreements, ...unknown]);
+  // The line has room for few findings. So the worst comes first, and a cause comes before its consequences.
   const weaknesses = [
-    ...describeRemarks(explanation, "node-unclean", "unfenced-node", "fencing-failed", "network-fault"),
+    ...gravest,
+    ...disagreements,
+    // The cluster could not recover from a lost node, or the loss of one disk would lose mail.
+    ...describeRemarks(explanation, "node-unclean", "unfenced-node", "fencing-failed", "one-copy"),
+    // Some clients or messages suffer now.
+    ...describeRemarks(explanation, "network-fault"),
     ...explanation.smtp.flatMap(describeSmtpWarnings),
-    ...describeRemarks(explanation, "mail-stalls", "mail-waits", "certificate-expiry", "unguarded-node"),
-    ...describeRemarks(explanation, "stray-host", "outdated-files", "refused-unit"),
+    ...describeRemarks(explanation, "mail-stalls", "mail-waits"),
+    // The next failure would be an outage.
+    ...describeSummaries(explanation, "no-device-vote", "replica-fault"),
+    ...describeRemarks(explanation, "unguarded-node", "stray-host", "outdated-files", "refused-unit"),
     ...describeStopped(inspection, guards),
     ...describeDoubts(explanation),
+    ...describeSummaries(explanation, "no-fencing-device", "cluster-maintenance", "unmanaged"),
     ...(await findWeaknesses(services)),
-    ...describeRemarks(explanation, "postfix-differs"),
+    // Nothing fails yet.
+    ...describeSummaries(explanation, "link-down"),
+    ...describeRemarks(explanation, "certificate-expiry", "postfix-differs"),
   ];
   if (weaknesses.length > 0) return checkResult("WARNING", weaknesses);
   const served =
@@ -130,6 +143,11 @@ function findOutages({ inspection, explanation, requested, missing }: CheckSubje
 function describeRemarks({ answers, remarks }: Explanation, ...codes: DiagnosticCode[]): string[] {
   const findings = [...answers.flatMap(({ causes }) => causes), ...remarks];
   return codes.flatMap((wanted) => findings.filter(({ code }) => code === wanted)).map(formatDiagnostic);
+}
+
+/** Describes remarks without the commands that `explain` lists below them. */
+function describeSummaries({ remarks }: Explanation, ...codes: DiagnosticCode[]): string[] {
+  return codes.flatMap((wanted) => remarks.filter(({ code }) => code === wanted)).map((one) => formatSummary(one));
 }
 
 /** Describes the health check's doubts about each active node, such as a master.cf that Postfix has not loaded. */

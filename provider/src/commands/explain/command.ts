@@ -3,12 +3,12 @@ import { probeSmtp, probeStandbys, findSmtpTargetsWithPorts } from "../../remote
 import { readDeliveries } from "../../remotePostfix/delivery";
 import { readSpoolReplicas } from "../../remotePostfix/replicas";
 import { findUnmanagedServices, readServiceQueues } from "../../remotePostfix/unmanaged";
-import { inspectCluster, type ClusterInspection } from "../../diagnosis/inspectCluster";
+import { inspectCluster, type LiveInspection } from "../../diagnosis/inspectCluster";
 import { diagnoseDeliveries } from "../../diagnosis/delivery";
 import { inspectMembership } from "../../diagnosis/membership";
 import { diagnoseFailedConnection, diagnoseNetwork } from "../../diagnosis/network";
 import { connectFromHere, surveyNetwork } from "../../remotePostfix/network";
-import { diagnoseReplicas } from "../../diagnosis/replicas";
+import { diagnoseReplicas, hasSplitBrain } from "../../diagnosis/replicas";
 import { diagnoseSpools } from "../../diagnosis/spool";
 import type { ClusterSession } from "../../session/clusterSession";
 import { explainResources, listExplainableIds, requestedPrimitives, type Explanation } from "./answer";
@@ -25,7 +25,6 @@ import { diagnoseOutdatedNodes, readFileRevisions, type MissingFiles } from "../
 import { compareWithActiveNodes, diagnoseDifferingNodes } from "../../diagnosis/differingNodes";
 import type { DeclaredDifferences } from "../../postfix/sync";
 import { collectDeclaredDifferences, readDeclaredDifferences } from "../perNode";
-import { findStrayHosts } from "../../diagnosis/strayHosts";
 import { findRefusedUnits } from "../../diagnosis/refusedUnits";
 
 export const explainCommand = defineCommand({
@@ -94,11 +93,14 @@ async function check(
   { ids, connect, json, stack }: ExplainOptions,
   { out }: Output,
 ): Promise<number> {
-  const compared = stack && ids.length === 0 ? await compareWithStack(session, stack) : undefined;
   const inspection = await inspectCluster(session);
   const known = listExplainableIds(inspection);
   const present = ids.filter((id) => known.includes(id));
-  const explanation = await collectExplanation(session, inspection, present, { connect, stack }, compared);
+  const comparison = stack && ids.length === 0 ? compareWithStack(session, stack) : undefined;
+  const [compared, explanation] = await Promise.all([
+    comparison,
+    collectExplanation(session, inspection, present, { connect, stack }, comparison),
+  ]);
   const subject: CheckSubject = {
     inspection,
     explanation,
@@ -140,46 +142,49 @@ async function compareWithStack(session: ClusterSession, stack: StackChoice): Pr
 
 async function collectExplanation(
   session: ClusterSession,
-  inspection: ClusterInspection,
+  inspection: LiveInspection,
   ids: readonly string[],
   { connect, stack }: Pick<ExplainOptions, "connect" | "stack">,
-  compared?: StackComparison,
+  comparison?: Promise<StackComparison>,
 ): Promise<Explanation> {
   const requested = requestedPrimitives(inspection, ids);
   const targets = findSmtpTargetsWithPorts(inspection).filter(
     ({ service, addressId }) => requested.has(service) || requested.has(addressId),
   );
-  const [smtp, standbys, queues, membership, network, revisions, strayHosts, refusedUnits, differing] =
+  const readDeclared = async (): Promise<DeclaredDifferences> =>
+    (await comparison)?.declared ?? readDeclaredDifferences(stack, session);
+  const probing = probeSmtp(session, inspection, targets);
+  const counting = readServiceQueues(session, inspection, (id) => requested.has(id));
+  const [smtp, unconnected, standbys, queues, unmanaged, deliveries, replication, membership, network, revisions, refusedUnits, differing, compared] =
     await Promise.all([
-      probeSmtp(session, inspection, targets),
+      probing,
+      probing.then((probes) => connectFromHere(session, connect ? probes : [])),
       probeStandbys(session, inspection, targets),
-      readServiceQueues(session, inspection, (id) => requested.has(id)),
-      inspectMembership(session, inspection.from),
+      counting,
+      counting.then((found) => findUnmanagedServices(session, inspection, found)),
+      counting.then((found) => readDeliveries(session, found)),
+      counting.then((found) => readSpoolReplicas(session, inspection, found)),
+      inspectMembership(session, inspection.view),
       surveyNetwork(session, inspection, (id) => requested.has(id)),
       readFileRevisions(session, inspection),
-      findStrayHosts(session, inspection),
       findRefusedUnits(session, inspection, requested),
-      compareWithActiveNodes(session, inspection, requested, compared?.declared, () =>
-        readDeclaredDifferences(stack, session),
-      ),
+      compareWithActiveNodes(session, inspection, requested, readDeclared),
+      comparison,
     ]);
-  const [unmanaged, deliveries, unconnected] = await Promise.all([
-    findUnmanagedServices(session, inspection, queues),
-    readDeliveries(session, queues),
-    connectFromHere(session, connect ? smtp : []),
-  ]);
-  const outdated = diagnoseOutdatedNodes(inspection.cib, requested, revisions, compared?.missingFiles);
+  // A refresh records a split brain as drift of both nodes, but no update can end it.
+  const diverged = [...replication.values()].filter(hasSplitBrain).map(({ name }) => name);
+  const missingFiles = compared?.missingFiles?.filter(([, resource]) => !diverged.includes(resource));
+  const outdated = diagnoseOutdatedNodes(inspection.cib, requested, revisions, missingFiles);
   const outdatedNodes = outdated.map(({ subject }) => subject);
   const nodeRemarks = [
+    ...membership,
     ...diagnoseNetwork(inspection, network),
     ...unconnected.map(diagnoseFailedConnection),
     ...diagnoseDeliveries(inspection, queues, deliveries),
-    ...membership,
-    ...strayHosts,
     ...refusedUnits,
     ...outdated,
     ...differing.flatMap((one) => diagnoseDifferingNodes(session, one, outdatedNodes)),
-    ...diagnoseReplicas(await readSpoolReplicas(session, inspection, queues)),
+    ...diagnoseReplicas(replication),
     ...diagnoseSpools(inspection.cib, queues),
   ];
   const explanation = explainResources(inspection, ids, smtp, unmanaged, nodeRemarks, standbys);

@@ -6,11 +6,13 @@ import { simulate } from "../../cluster/simulate";
 import { joinWithAnd } from "../../diagnosis/causes/evidence";
 import { diagnoseOtherNodes } from "../../diagnosis/causes/otherNodes";
 import { formatSummary } from "../../diagnosis/diagnostic";
-import type { ClusterInspection } from "../../diagnosis/inspectCluster";
+import type { ClusterInspection, LiveInspection } from "../../diagnosis/inspectCluster";
 import { describeSymptom } from "../../diagnosis/smtp";
 import { withBans, withNodesInStandby } from "../../model/hypotheticalCluster";
+import type { JointView } from "../../model/jointView";
 import { parseSimulatedOutcome } from "../../model/simulatedStatus";
-import { explainQuorumLoss } from "../../model/votes";
+import { explainSurvivorQuorumLoss } from "../../model/survivorVotes";
+import type { Votes } from "../../model/votes";
 import { stableNodesOf } from "../../remotePostfix/intake";
 import type { Explanation } from "./answer";
 
@@ -25,12 +27,14 @@ interface Loss {
 
 export async function findWeaknesses(
   session: ClusterReader,
-  inspection: ClusterInspection,
+  inspection: LiveInspection,
   explanation: Explanation,
   ids: readonly string[],
 ): Promise<string[]> {
-  const { status } = inspection;
+  const { status, view } = inspection;
   if (!status.quorate) return ["the cluster has no quorum"];
+  // That has a remark of its own, and a takeover cannot be predicted.
+  if (!view.isDecided) return [];
   const { clusterNode, fullXml } = await observe(session);
   const simulations = listLosses(inspection, explanation, ids).map(async (loss) => {
     const without = [loss.node, ...loss.unfit.keys()];
@@ -42,21 +46,31 @@ export async function findWeaknesses(
     );
     return stopped.length > 0 ? [{ node: loss.node, text: describeLoss(inspection, loss, stopped) }] : [];
   });
-  const [votes, ...losses] = await Promise.all([readVotes(clusterNode), ...simulations]);
-  const voters =
-    status.quorumPolicy === "ignore" || !votes ? [] : status.nodes.filter((one) => one.online && !one.isRemote);
+  const [votes, ...losses] = await Promise.all([
+    view.votesByNode.get(view.source.node) ?? readVotes(clusterNode),
+    ...simulations,
+  ]);
   return [
     // One finding for each node is enough: what else would stop there usually has the same reason.
     ...status.nodes.flatMap(({ name }) => losses.flat().find(({ node }) => node === name)?.text ?? []),
-    ...voters.flatMap(({ name }) => explainQuorumLoss(votes, [name]) ?? []).map((why) => `if a node fails, ${why}`),
-    ...explanation.remarks
-      .filter(
-        ({ code, details }) =>
-          ["no-fencing-device", "cluster-maintenance", "unmanaged", "no-device-vote", "link-down"].includes(code) ||
-          details?.[0] === "replica",
-      )
-      .map((remark) => formatSummary(remark)),
+    ...(status.quorumPolicy === "ignore" || !votes ? [] : describeQuorumLoss(view, votes)),
   ];
+}
+
+/**
+ * Names the first node whose failure would cost a survivor its quorum. The failure of another one usually has the same
+ * reason.
+ *
+ * @param sourceVotes stands in for the votes of a node that could not be asked, such as one that is not among the hosts
+ */
+function describeQuorumLoss({ votesByNode }: JointView, sourceVotes: Votes): string[] {
+  const votes = new Map([...votesByNode].map(([node, own]) => [node, own ?? sourceVotes]));
+  return [...votes.keys()]
+    .flatMap((node) => {
+      const why = explainSurvivorQuorumLoss(votes, [node]);
+      return why === undefined ? [] : `if ${node} fails, ${why}`;
+    })
+    .slice(0, 1);
 }
 
 /** Returns a loss for each Postfix stack, and one for each node that is the only one to run some other primitive. */

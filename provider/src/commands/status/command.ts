@@ -95,8 +95,8 @@ async function printStatus(
 }
 
 /**
- * Returns a function that reads a status report. Each call runs three commands on one node, and reads DRBD's state if a spool is on DRBD. The more expensive parts
- * (drift, mail queues and SMTP probes) are cached between calls.
+ * Returns a function that reads a status report. Each call asks every host for its view, reads the CIB from one node, and
+ * reads DRBD's state if a spool is on DRBD. The more expensive parts (drift, mail queues and SMTP probes) are cached between calls.
  */
 export function createStatusReader(
   session: ClusterSession,
@@ -113,7 +113,7 @@ export function createStatusReader(
   return async () => {
     const inspection = await inspectCluster(session);
     const targets = findSmtpTargetsWithPorts(inspection);
-    const targetsKey = JSON.stringify(targets);
+    const targetsKey = JSON.stringify([targets, inspection.view.isDecided, inspection.view.disagreements]);
     // The probes are awaited last, so that they run while the state and the queues are read.
     if (probes?.of !== targetsKey || Date.now() - probes.at > probeCacheMs)
       probes = {
@@ -144,7 +144,7 @@ export function createStatusReader(
     const spool = first && locateSpool(inspection.cib, first);
     const [replicasBySpool, membership] = await Promise.all([
       readSpoolReplicas(session, inspection, queues.byService),
-      inspectMembership(session, inspection.from),
+      inspectMembership(session, inspection.view),
     ]);
     const replicas = spool && replicasBySpool.get(spool.id)?.replicas;
     return buildStatusReport(
@@ -159,8 +159,8 @@ export function createStatusReader(
       },
       queues.unmanaged,
       [
-        ...queues.remarks,
         ...membership,
+        ...queues.remarks,
         ...diagnoseReplicas(replicasBySpool),
         ...diagnoseSpools(inspection.cib, queues.byService),
       ],

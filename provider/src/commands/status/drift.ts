@@ -44,7 +44,7 @@ export interface Drift {
  * CIB read.
  */
 export async function detectDrift(owner: SessionOwner, declared: readonly StackResource[]): Promise<Drift[]> {
-  const muted = mutedDeployment(owner);
+  const muted = mutedSessions(owner);
   const compared = await Promise.all(declared.map((resource) => compareResource(muted, resource)));
   return compared.flat();
 }
@@ -54,26 +54,33 @@ export async function findMissingFiles(
   owner: SessionOwner,
   declared: readonly StackResource[],
 ): Promise<MissingFiles[]> {
-  const muted = mutedDeployment(owner);
+  const muted = mutedSessions(owner);
   const lists = declared.map(async ({ kind, state }) => {
     const type = resourceTypes.get(kind);
     if (!type?.traits.managesFiles) return [];
     const stored = asInputs(toJson(withoutHiddenInputs(state)));
-    const read = await type.read({ session: muted.session(stored.connection), state: stored }).catch(() => undefined);
+    const read = await type.read({ session: muted(stored.connection), state: stored }).catch(() => undefined);
     return unfinishedNodes(read ?? stored).map((node): MissingFiles => [node, stored.resourceId]);
   });
   return (await Promise.all(lists)).flat();
 }
 
-/** Discards the messages that the `read` handlers log during a refresh. They do not belong in a report. */
-function mutedDeployment({ transport, secrets }: SessionOwner): Deployment {
-  const muted = new Deployment({ transport, resourceTypes, sink: async () => undefined });
-  muted.secrets.add(() => secrets.list());
-  return muted;
+/**
+ * Returns sessions that discard the messages which the `read` handlers log during a refresh, because these do not belong
+ * in a report. They read from the same node as the owner's sessions.
+ */
+function mutedSessions(owner: SessionOwner): SessionOwner["session"] {
+  const muted = new Deployment({ transport: owner.transport, resourceTypes, sink: async () => undefined });
+  muted.secrets.add(() => owner.secrets.list());
+  return (connection) => {
+    const session = muted.session(connection);
+    session.nodes.followChoiceOf(owner.session(connection).nodes);
+    return session;
+  };
 }
 
 async function compareResource(
-  deployment: Deployment,
+  sessionOf: SessionOwner["session"],
   { name, kind, state, secrets }: StackResource,
 ): Promise<Drift[]> {
   const resourceType = resourceTypes.get(kind);
@@ -88,7 +95,7 @@ async function compareResource(
   // Files and machines are compared by `pulumi refresh`, which records the differences in the state.
   if (resourceType.outsideCib) return hasUnfinishedWork ? [{ ...summary, inputs: [] }] : [];
   try {
-    const read = await resourceType.read({ session: deployment.session(stored.connection), state: stored });
+    const read = await resourceType.read({ session: sessionOf(stored.connection), state: stored });
     if (!read) return [{ ...summary, isGone: true, inputs: [] }];
     const current = toJson(read);
     const inputs = resourceType.inputNames

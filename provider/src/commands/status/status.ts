@@ -4,6 +4,7 @@ import type { Replicas } from "../../remotePostfix/replicas";
 import type { SmtpProbe } from "../../remotePostfix/intake";
 import { diagnoseIdleNode } from "../../diagnosis/causes/otherNodes";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
+import { withSafeAdvice } from "../../diagnosis/safeAdvice";
 import type { Queue } from "../../postfix/queues";
 import type { SpoolLocation } from "../../postfix/spool/locate";
 import type { Drift } from "./drift";
@@ -75,7 +76,7 @@ export function buildStatusReport(
   const { evidence, status, from } = inspection;
   const { simulated, now } = evidence;
   const { answers, remarks, healthChecks } = explainResources(inspection, [], smtp, unmanaged, nodeRemarks, standbys);
-  const nodes = simulated.nodes.map(({ name }) => ({ name, idle: diagnoseIdleNode(evidence, name) }));
+  const nodes = simulated.nodes.map(({ name }) => ({ name, idle: withSafeAdvice(inspection, diagnoseIdleNode(evidence, name)) }));
   const nodeKeys = new Set(nodes.flatMap((node) => node.idle.map(findingKey)));
   const report: StatusReport = {
     at: now,

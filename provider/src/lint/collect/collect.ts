@@ -1,5 +1,7 @@
 /** Collects the evidence for the lint rules from a running cluster. */
 import type { ClusterNode } from "../../cluster/nodes/clusterNode";
+import { readJointView } from "../../cluster/nodes/hostReports";
+import { readVotes } from "../../cluster/nodes/votes";
 import { PacemakerError } from "../../common/errors";
 import {
   createLintEvidence,
@@ -9,7 +11,8 @@ import {
   type PostfixSnapshot,
 } from "../evidence";
 import type { ClusterStatus } from "../../model/status";
-import { findNodesWithoutDeviceVote, parseQuorumFlags } from "../../model/votes";
+import type { JointView } from "../../model/jointView";
+import { parseQuorumFlags } from "../../model/votes";
 import { pythonCommand } from "../../common/python";
 import {
   asPacemakerError,
@@ -44,18 +47,19 @@ export interface UninspectedNode {
 const inspectionTimeoutSeconds = 45;
 
 /**
- * Reads the CIB, the status and the quorum flags from one node, and then runs the inspection script on each online
- * node. Nodes that are offline or cannot be inspected are returned in `unseen`.
+ * Asks all hosts for their view, reads the CIB and the status from the side that counts, and then runs the inspection
+ * script on each online node. Nodes that are offline or cannot be inspected are returned in `unseen`.
  *
  * @throws PacemakerError if no node of the cluster's partition can be queried.
  */
 export async function collectLintEvidence(
   session: ClusterReader,
 ): Promise<{ evidence: LintEvidence; unseen: readonly UninspectedNode[] }> {
+  const { view } = await readJointView(session);
   const { clusterNode, status, fullXml: whole } = await observe(session);
-  const quorum = await readQuorum(clusterNode);
+  const quorum = await readQuorum(clusterNode, view);
   const clusterEvidence = parseToolOutput(clusterNode, "cibadmin", whole, (text) =>
-    createLintEvidence(text, status, quorum),
+    createLintEvidence(text, status, { ...quorum, view }),
   );
   const targets = findInspectionTargets(clusterEvidence);
   const nodes = new Map<string, NodeSnapshot>();
@@ -117,12 +121,14 @@ function withoutChangedResources(before: ClusterStatus, after: ClusterStatus): C
 }
 
 /** Returns what corosync-quorumtool prints, which is nothing if the login user may not run it. */
-async function readQuorum({
-  host,
-}: ClusterNode): Promise<Pick<LintEvidence, "quorumFlags" | "nodesWithoutDeviceVote">> {
-  const { stdout } = await host.exec(["/usr/sbin/corosync-quorumtool", "-s"], { rights: "cluster", reads: true });
-  const quorumFlags = parseQuorumFlags(stdout);
-  return quorumFlags ? { quorumFlags, nodesWithoutDeviceVote: findNodesWithoutDeviceVote(stdout) } : {};
+async function readQuorum(
+  clusterNode: ClusterNode,
+  { source, nodesWithoutDeviceVote }: JointView,
+): Promise<Pick<LintEvidence, "quorumFlags" | "nodesWithoutDeviceVote">> {
+  // The view keeps no errors. Asking again reports one, such as a missing rule for sudo.
+  const isUnanswered = source.quorum === undefined && !source.isCorosyncHung;
+  const quorumFlags = isUnanswered ? (await readVotes(clusterNode))?.flags : parseQuorumFlags(source.quorum ?? "");
+  return quorumFlags ? { quorumFlags, nodesWithoutDeviceVote } : {};
 }
 
 /** Inspects only one Postfix instance on a node. Returns undefined if its configuration cannot be read. */

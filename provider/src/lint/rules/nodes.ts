@@ -124,11 +124,11 @@ export const nodeRules = {
     findAddressResources(evidence).flatMap(({ primitive, ip }): LintProblem[] => {
       const status = evidence.status.resources.get(primitive.id);
       if (!status || hasOperationInProgress(status)) return [];
-      const holders = [...evidence.nodes].flatMap(([node, snapshot]) =>
+      const holders = [...addressesByHost(evidence)].flatMap(([node, addresses]) =>
         evidence.cib
           .memo(
             indexAddresses,
-            snapshot,
+            addresses,
           )([canonicalAddress(ip)])
           // A server behind a load balancer has the address on a loopback or dummy interface, and does not announce it.
           .filter(
@@ -224,7 +224,12 @@ function indexUnits({ units }: NodeSnapshot): Lookup<UnitSnapshot> {
   return indexBy(units, (unit) => [wildcardUnitKey, ...unitAndInstanceNames(unit)]);
 }
 
-function indexAddresses({ addresses }: NodeSnapshot): Lookup<NodeAddress> {
+/** Includes the hosts that could not be inspected but have told their addresses, such as one without Pacemaker. */
+function addressesByHost({ view, nodes }: LintEvidence): Map<string, readonly NodeAddress[]> {
+  return new Map([...(view?.addressesByNode ?? []), ...[...nodes].map(([node, { addresses }]) => [node, addresses] as const)]);
+}
+
+function indexAddresses(addresses: readonly NodeAddress[]): Lookup<NodeAddress> {
   return indexBy(addresses, ({ ip }) => [canonicalAddress(ip)]);
 }
 

@@ -27,6 +27,19 @@ export function acceptReplicaCommand(
   return [...declare, ...liftBan].join(" && ");
 }
 
-export const splitBrainRemedy = (name: string): string =>
-  `To give up the changes of one node, which must not be the active one, run ` +
-  `"drbdadm disconnect ${name}; drbdadm connect --discard-my-data ${name}" there, and then "drbdadm adjust ${name}" on the other`;
+/**
+ * Returns the command for the node that gives up its changes, and the one for the other node. DRBD connects only from
+ * the state StandAlone, and fails to disconnect in that state. After a split brain, a node may or may not be in it.
+ */
+export const splitBrainCommands = (name: string): [discard: string, reconnect: string] => [
+  `drbdadm cstate ${name} | grep -q StandAlone || drbdadm disconnect ${name}; drbdadm connect --discard-my-data ${name}`,
+  `drbdadm adjust ${name}`,
+];
+
+export function splitBrainRemedy(name: string): string {
+  const [discard, reconnect] = splitBrainCommands(name);
+  return (
+    `To give up the changes of one node, which must not be the active one, run "${discard}" there, and then ` +
+    `"${reconnect}" on the other`
+  );
+}

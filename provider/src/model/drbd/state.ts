@@ -21,6 +21,10 @@ export function parseReplicaState(text: string): ReplicaState | undefined {
   return { connection, role, disk, peerDisk, outOfSyncKiB: Number(/ oos:(\d+)/.exec(text)?.[1] ?? 0) };
 }
 
+/** Whether the node writes to the device while one of the two disks lacks data. check/replicas.py has the same rule. */
+export const hasOneCopy = ({ role, disk, peerDisk }: ReplicaState): boolean =>
+  role === "Primary" && (disk !== "UpToDate" || peerDisk !== "UpToDate");
+
 /** Whether the two nodes talk to each other, which includes every stage of a copy or a verification. */
 export const isConnected = ({ connection }: ReplicaState): boolean =>
   /^(Connected|Ahead|Behind)$|Sync|BitMap|Verify/.test(connection);

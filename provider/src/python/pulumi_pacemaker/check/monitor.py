@@ -4,7 +4,7 @@ import time
 from typing import List, Tuple
 
 from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.check import alerts, comparison, recovery, unblock
+from pulumi_pacemaker.check import alerts, comparison, recovery, replicas, unblock
 from pulumi_pacemaker.check.attempts import Attempts
 from pulumi_pacemaker.check.notes import Notes
 from pulumi_pacemaker.check.step import Stepper
@@ -129,6 +129,7 @@ class Monitor:
         found = {
             "no-standby": facts.has_address() and not situation_of(facts).has_standby(),
             "no-fencing": alerts.lacks_fencing_device(self.stepper.status.cib, self.node),
+            "one-disk": replicas.is_on_one_disk(self.stepper.status.cib, self.settings.service),
             "refused-unit": alerts.has_refused_unit(self.stepper.status, self.settings.service),
             "stuck-mail": alerts.has_stuck_mail(folder_of(self.attempts.unit(), self.cache), self.cache),
         }
