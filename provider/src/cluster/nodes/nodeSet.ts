@@ -69,6 +69,14 @@ export class NodeSet {
     };
   }
 
+  /** Sends commands to the node that another set of the same hosts has chosen, and avoids the hosts that it avoids. */
+  followChoiceOf({ chosen, clusterNode, deprioritizedHosts }: NodeSet): void {
+    for (const address of deprioritizedHosts) this.deprioritizedHosts.add(address);
+    if (this.chosen || !chosen || !clusterNode) return;
+    this.chosen = chosen;
+    this.clusterNode = clusterNode;
+  }
+
   /** Returns the same hosts behind another transport. The names that were looked up are shared. */
   withTransport(open: OpenHost): NodeSet {
     return new NodeSet(this.connection, open, this.names, this.unitNames);
@@ -276,7 +284,7 @@ function assertSameCluster(session: NodeClient, { host }: ClusterNode, { nodes }
 }
 
 /** Pairs a connected host with its Pacemaker node name, which is cached by address. */
-async function identifyNode(session: NodeClient, address: string, host: Host): Promise<ClusterNode> {
+export async function identifyNode(session: NodeClient, address: string, host: Host): Promise<ClusterNode> {
   let name = session.nodes.names.get(address);
   if (!name) {
     name = readNodeName(host);
