@@ -154,7 +154,7 @@ export const faults: readonly Fault[] = [
   {
     name: "half-of-the-votes-is-quorum",
     harm: "A change of the nodes is allowed with exactly half of the votes, so the cluster loses quorum and stops all services.",
-    file: "provider/src/plan/formation/steps.ts",
+    file: "provider/src/plan/formation/requiredVotes.ts",
     text: "Math.floor(expected / 2) + 1",
     replacement: "Math.ceil(expected / 2)",
     tests: ["tests/formation/steps.test.ts"],

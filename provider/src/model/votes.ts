@@ -60,6 +60,7 @@ export function explainQuorumLoss(votes: Votes | undefined, lostNodes: readonly 
   const { total, needed, byNode: of, flags } = votes;
   const missing = lostNodes.reduce((sum, node) => sum + (of.get(node) ?? 1), 0);
   if (total - missing >= needed) return undefined;
+  if (missing === 0) return `quorum needs ${needed} votes, and only ${total} would be present`;
   // The effect of auto_tie_breaker and last_man_standing depends on settings that corosync-quorumtool does not show,
   // and on the order in which nodes are lost. See votequorum(5).
   return [

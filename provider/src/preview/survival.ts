@@ -1,8 +1,9 @@
 /** Simulates the loss of nodes, starting from the current state of a shadow cluster. */
 import { PacemakerError } from "../common/errors";
-import { explainQuorumLoss } from "../model/votes";
-import { withNodeFailover } from "../cluster/nodes/nodeSet";
-import { readVotes } from "../cluster/nodes/votes";
+import { explainSurvivorQuorumLoss } from "../model/survivorVotes";
+import type { Votes } from "../model/votes";
+import type { NodeClient } from "../cluster/nodes/nodeSet";
+import { readVotesOfEach } from "../cluster/nodes/votes";
 import type { ShadowCluster } from "./shadow/cluster";
 
 export interface NodeLoss {
@@ -25,24 +26,36 @@ export async function* simulateNodeLosses(shadow: ShadowCluster, maxLostNodes: n
     // A remote node has no vote, and Pacemaker tracks it only through its connection resource.
     .filter(({ online, isRemote }) => online && !isRemote)
     .map(({ name }) => name);
-  const votes = await withNodeFailover(shadow.session, async (clusterNode) => {
-    const nodeVotes = await readVotes(clusterNode);
-    if (nodeVotes) return nodeVotes;
-    throw new PacemakerError(
-      "cluster",
-      `the votes could not be read from "corosync-quorumtool -s" on ${clusterNode.node}, so quorum after a node loss ` +
-        `cannot be predicted. Run that command on the node as the login user, and grant that user any missing permissions.`,
-      clusterNode.host.address,
-    );
-  });
+  const votesByNode = await readVotesForPrediction(shadow.session, votingNodes);
   for (const nodes of combinations(votingNodes, maxLostNodes)) {
-    const noQuorum = explainQuorumLoss(votes, nodes);
+    const noQuorum = explainSurvivorQuorumLoss(votesByNode, nodes);
     yield {
       nodes,
       ...(noQuorum === undefined ? {} : { noQuorum }),
       shadow: await shadow.withLostNodes(nodes, noQuorum === undefined),
     };
   }
+}
+
+/**
+ * Returns the votes that each node counts. Without a quorum device all members count the same, so the connection need
+ * not list every node then.
+ */
+async function readVotesForPrediction(session: NodeClient, nodes: readonly string[]): Promise<Map<string, Votes>> {
+  const answers = await readVotesOfEach(session, nodes);
+  const known = [...answers.values()].filter((votes) => votes !== undefined);
+  const hasDevice = known.some(({ flags, byNode }) => flags.includes("Qdevice") || byNode.has("Qdevice"));
+  return new Map(
+    nodes.map((node) => {
+      const votes = answers.get(node) ?? (hasDevice ? undefined : known[0]);
+      if (votes) return [node, votes];
+      throw new PacemakerError(
+        "cluster",
+        `the votes could not be read from "corosync-quorumtool -s" on ${node}, so quorum after a node loss cannot be predicted. ` +
+          `The node must be among the hosts of the connection. Run that command on it as the login user, and grant that user any missing permissions.`,
+      );
+    }),
+  );
 }
 
 /** Returns all subsets of `items` with 1 to `maxSize` elements, the smallest first. */

@@ -6,12 +6,10 @@ import { isFencingDevice, type Cib } from "../../model/cib";
 import { isTrue, parsePlacement } from "../../model/placement";
 import { configurationOf, parseSettingSet } from "../../model/settings";
 import { parseSimulatedOutcome } from "../../model/simulatedStatus";
-import type { ClusterStatus } from "../../model/status";
-import { explainQuorumLoss, type Votes } from "../../model/votes";
 import { child, children } from "../../model/xml";
-import { parseToolOutput, runClusterCommand } from "../../cluster/nodes/nodeSet";
-import { readVotes } from "../../cluster/nodes/votes";
+import { parseToolOutput, runClusterCommand, type NodeClient } from "../../cluster/nodes/nodeSet";
 import { findOperatorHold } from "../../diagnosis/explain";
+import { findQuorumRefusal } from "./quorumRefusal";
 import type { DrillTarget } from "./target";
 import { simulateCommand, crmSimulatePath } from "../../cluster/simulate";
 
@@ -77,6 +75,7 @@ function findHangRefusal(target: DrillTarget, request: DrillRequest): string | u
  * @throws PacemakerError (conflict) with the reason.
  */
 export async function assertDrillIsSafe(
+  session: NodeClient,
   target: DrillTarget,
   observation: Observation,
   request: DrillRequest,
@@ -124,16 +123,8 @@ export async function assertDrillIsSafe(
     refuse(
       `shutdown-lock is true: the resources on ${target.node} would wait for that node to return instead of failing over`,
     );
-  if (kind === "stop-node" || kind === "cut" || kind === "fence") {
-    const votes = await readVotes(clusterNode);
-    const reason = explainQuorumLoss(votes, [target.node]);
-    if (reason !== undefined) refuse(reason);
-    if (kind === "cut" && keepsRunningWhenIsolated(status, votes, target.node))
-      refuse(
-        `${target.node} would keep running its resources while isolated, so the stack would run twice: one vote is a quorum in a two-node cluster, and ` +
-          `no-quorum-policy can have the same effect. Use the drill "stop-node" to make the other nodes take over`,
-      );
-  }
+  const quorumRefusal = await findQuorumRefusal(session, status, kind, target.node);
+  if (quorumRefusal !== undefined) refuse(quorumRefusal);
   // Simulate the loss of the node by putting it in standby in a copy of the CIB. With `--node-down`, crm_simulate 3.0
   // exits before it prints a result.
   const script = `file=$(mktemp) && trap 'rm -f "$file"' EXIT && /usr/sbin/cibadmin --query >"$file" &&
@@ -178,23 +169,4 @@ function defaultOnFail(cib: Cib): string | undefined {
     (set) => parseSettingSet(set).values["on-fail"],
   );
   return onFailValues.includes("fence") ? "fence" : undefined;
-}
-
-/**
- * Whether a node that is cut off from the others keeps running its resources, because no-quorum-policy allows it or
- * because the node may still have quorum.
- */
-function keepsRunningWhenIsolated(
-  { quorumPolicy = "stop" }: ClusterStatus,
-  votes: Votes | undefined,
-  node: string,
-): boolean {
-  if (["ignore", "freeze"].includes(quorumPolicy)) return true;
-  if (votes === undefined) return false;
-  const nodeVotes = votes.byNode.get(node) ?? 1;
-  const deviceVotes = votes.byNode.get("Qdevice") ?? 0;
-  // The cut separates only the nodes, so the quorum device stays reachable. It votes for one partition, and may choose
-  // either of two equal ones.
-  const mayGetDeviceVotes = 2 * nodeVotes >= votes.total - deviceVotes;
-  return nodeVotes + (mayGetDeviceVotes ? deviceVotes : 0) >= votes.needed;
 }

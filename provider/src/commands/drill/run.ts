@@ -72,7 +72,7 @@ export async function performDrill(
   const refusal = kind === "fence" ? await findFenceRefusal(session, observation, node) : undefined;
   if (refusal !== undefined)
     throw new PacemakerError("conflict", `${target.id}: cannot run the drill "fence": ${refusal}. Nothing was done.`);
-  await assertDrillIsSafe({ ...target, node }, observation, { ...options, ...crashReport });
+  await assertDrillIsSafe(session, { ...target, node }, observation, { ...options, ...crashReport });
   const faultNode = await findNode(session, node);
   if (isServiceFault(kind)) await assertUnitIsNotWrapper(kind, faultNode, target);
   await assertNodesTakeMail(session, kind, target, observation);

@@ -4,7 +4,7 @@ import type { CorosyncConf } from "../../model/corosync/conf";
 import type { ClusterRecord, Credentials, PlannedNode } from "../../plan/formation/spec";
 import type { Step } from "../../plan/formation/steps";
 import { closeUnusedPorts } from "./closePorts";
-import { authenticatePcs, reloadConf, runningMachines, type LiveCluster } from "./daemons";
+import { authenticatePcs, reloadConf, runningMachines, runningNodeNames, type LiveCluster } from "./daemons";
 import { releaseFormerDevice } from "./deviceClaim";
 import { openPorts, shareFirewallChoice } from "./firewall";
 import { forgetNode } from "./forget";
@@ -25,6 +25,7 @@ import {
   type ClusterRequest,
   type Survey,
 } from "./survey";
+import { assertSurvivorsKeepQuorum } from "./survivors";
 import { changeWatchdog, ensureRejoinWait, runningWatchdog } from "./watchdog";
 import { declaredOptions } from "../../model/corosync/options";
 
@@ -99,8 +100,7 @@ async function surveyForChange(request: ClusterRequest, earlier?: Survey): Promi
 
 function toLiveCluster(survey: Survey, conf: CorosyncConf): LiveCluster {
   const members = memberMachines(survey);
-  const running = [...members].filter(([, { facts }]) => facts.activeUnits.has("pacemaker")).map(([name]) => name);
-  return { survey, conf, members, running: new Set(running), watchdog: runningWatchdog(survey) };
+  return { survey, conf, members, running: runningNodeNames(members), watchdog: runningWatchdog(survey) };
 }
 
 interface Outcome {
@@ -131,7 +131,10 @@ async function changeCluster(
   }
 
   await finishInterruptedSteps(cluster, nodes);
-  for (const step of steps) await runStep(cluster, step, nodes, credentials);
+  for (const step of steps) {
+    await assertSurvivorsKeepQuorum(cluster, step);
+    await runStep(cluster, step, nodes, credentials);
+  }
   // The former host may be the same machine under another address, so its claim ends first.
   await releaseFormerDevice(cluster.survey);
   await connectDevice(cluster);

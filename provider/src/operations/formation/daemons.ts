@@ -1,5 +1,5 @@
 /** Starts the cluster stack on machines, gives them a new corosync.conf, and waits for the nodes. */
-import { runAction, runActionOnAll, toBase64, type Machine } from "../../cluster/machines/scripts";
+import { allFinished, runAction, runActionOnAll, toBase64, type Machine } from "../../cluster/machines/scripts";
 import { readPartitionStatus } from "../../cluster/nodes/nodeSet";
 import { PacemakerError } from "../../common/errors";
 import { poll, pollNeverEnds } from "../../common/poll";
@@ -24,6 +24,9 @@ export interface LiveCluster {
 }
 
 const onlineTimeoutSeconds = 180;
+
+export const runningNodeNames = (members: ReadonlyMap<string, Machine>): Set<string> =>
+  new Set([...members].filter(([, { facts }]) => facts.activeUnits.has("pacemaker")).map(([name]) => name));
 
 export const runningMachines = ({ members, running }: LiveCluster): Machine[] =>
   [...running].map((name) => members.get(name)!);
@@ -77,14 +80,11 @@ export async function undoChange(
 
 /** Waits until corosync on all members has formed one membership with quorum. Pacemaker need not run. */
 export async function waitForMembership({ survey: { spec, session }, members }: LiveCluster): Promise<void> {
-  const [first] = members.values();
   const limitSeconds = scaleLimit(session.connection, onlineTimeoutSeconds);
   for await (const round of poll({ intervalMs: 200, nodes: session.connection })) {
-    const output = await runAction(first!, ["membership"]);
-    const count = Number(/^Nodes:\s+(\d+)/m.exec(output)?.[1] ?? 0);
-    const isQuorate = /^Quorate:\s+Yes/m.test(output);
-    if (count >= members.size && isQuorate) return;
-    const state = `${first!.host.address} sees ${count} of ${members.size} nodes, ${isQuorate ? "with" : "without"} quorum`;
+    const views = await allFinished([...members.values()].map((machine) => describeMembership(machine, members.size)));
+    const state = views.flatMap((view) => view ?? []).join("; ");
+    if (state === "") return;
     if (round.isPast(limitSeconds))
       throw new PacemakerError(
         "timeout",
@@ -94,6 +94,15 @@ export async function waitForMembership({ survey: { spec, session }, members }: 
     if (round.isProgressDue())
       session.reporter.progress("corosync to form a membership", round.elapsedMs() / 1000, limitSeconds, state);
   }
+}
+
+/** Returns what the machine sees, or undefined if it has quorum and sees all nodes. */
+async function describeMembership(machine: Machine, nodeCount: number): Promise<string | undefined> {
+  const output = await runAction(machine, ["membership"]);
+  const count = Number(/^Nodes:\s+(\d+)/m.exec(output)?.[1] ?? 0);
+  const isQuorate = /^Quorate:\s+Yes/m.test(output);
+  if (count >= nodeCount && isQuorate) return undefined;
+  return `${machine.host.address} sees ${count} of ${nodeCount} nodes, ${isQuorate ? "with" : "without"} quorum`;
 }
 
 /** Waits until the nodes are online in a partition with quorum, as seen from the first of them. */

@@ -22,6 +22,7 @@ import { stopTimeoutSeconds } from "../stop";
 import { liveSession, reloadConf, type LiveCluster } from "./daemons";
 import { forgetNode } from "./forget";
 import { memberMachines, sessionOn, type Survey } from "./survey";
+import { assertSurvivorsKeepQuorum } from "./survivors";
 
 /**
  * Refuses to remove a node that has queued mail, that may still run resources although it is lost, or whose resources
@@ -114,14 +115,17 @@ export async function removeNode(
   const machine = cluster.members.get(node);
   cluster.members.delete(node);
   cluster.running.delete(node);
-  if (machine && isOnline) await drain(cluster, node, machine);
+  if (machine && isOnline) await drain(cluster, node, machine, conf);
   if (machine) await runAction(machine, ["destroy"]);
   await reloadConf(cluster, conf);
   await forgetNode(cluster, node);
 }
 
-/** Puts the node in standby, and waits until its resources run elsewhere. If that fails, the standby ends. */
-async function drain(cluster: LiveCluster, node: string, machine: Machine): Promise<void> {
+/**
+ * Puts the node in standby, and waits until its resources run elsewhere. If that fails, or the node can then no longer
+ * be removed, the standby ends.
+ */
+async function drain(cluster: LiveCluster, node: string, machine: Machine, conf: CorosyncConf): Promise<void> {
   const session = liveSession(cluster);
   const { cib, status } = await observe(session);
   // A standby without our mark on the machine is an operator's.
@@ -144,6 +148,8 @@ async function drain(cluster: LiveCluster, node: string, machine: Machine): Prom
     });
     // Postfix may have accepted more mail until it stopped.
     await assertNoMailOn(cluster.survey, cib, node, describeStoppedRemoval(node, moving, isOurs));
+    // The move can take minutes, in which another node may have lost a vote.
+    await assertSurvivorsKeepQuorum(cluster, { kind: "remove", node, isOnline: true, conf });
   } catch (error) {
     if (isOurs) await cancelDrain(cluster, node, machine).catch(() => undefined);
     throw error;

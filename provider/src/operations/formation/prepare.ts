@@ -7,8 +7,10 @@ import { declaredOptions } from "../../model/corosync/options";
 import { checkClocks, checkNodes, checkOwnEntry, checkStartable, checkVersions } from "../../plan/formation/checks";
 import { checkDeviceTimeouts } from "../../plan/formation/deviceTimeouts";
 import type { PlannedNode } from "../../plan/formation/spec";
+import { affectsQuorum } from "../../plan/formation/stepQuorum";
 import { planSteps, restartsCorosync, type Step } from "../../plan/formation/steps";
 import { checkWatchdogTimeout, checkWatchdogVotes, declaredWatchdog } from "../../plan/formation/watchdog";
+import { runningNodeNames } from "./daemons";
 import { checkDeviceIsFree } from "./deviceClaim";
 import { findDrift, formatDrift } from "./drift";
 import { planFirewalls, type FirewallPlan } from "./firewall";
@@ -16,6 +18,7 @@ import { planInstalls, previewInstalls } from "./installs";
 import { checkLeavingNodes } from "./leave";
 import { assertRestartable } from "./restart";
 import { formerOptions, declaredDevice, memberMachines, planNodes, sessionOn, type Survey } from "./survey";
+import { assertSurvivorsKeepQuorum } from "./survivors";
 import { checkWatchdogs, managesSbd, planWatchdog, runningWatchdog, warnOfMissingFencing } from "./watchdog";
 
 export interface Preparation {
@@ -137,6 +140,7 @@ async function planExisting(
     online,
     nodes,
     isDeviceVoting: [...members.values()].some(({ facts }) => facts.hasDeviceVote),
+    nodesWithoutDeviceVote: new Set([...members].filter(([, { facts }]) => !facts.hasDeviceVote).map(([name]) => name)),
     isRestartPending: [...members.values()].some(({ facts }) => facts.pending === "restart"),
     joining: new Set(joining.map(({ name }) => name)),
     device: declaredDevice(spec),
@@ -165,6 +169,9 @@ async function planExisting(
       `${spec.clusterName}: the cluster uses sbd, which the program does not declare. If sbd has no shared disk, declare "watchdog". ` +
         `Otherwise make this change with pcs, and then declare it.`,
     );
+  // The present votes hold only until a step changes them. The later steps are checked again when their turn comes.
+  const first = steps.find(affectsQuorum);
+  if (first) await assertSurvivorsKeepQuorum({ survey, members, running: runningNodeNames(members) }, first);
   if (steps.some(restartsCorosync)) assertRestartable(spec.clusterName, observation);
   warnOfMissingFencing(survey, observation, steps);
   await checkLeavingNodes(survey, session, observation, steps);

@@ -4,9 +4,11 @@ import { PacemakerError } from "../../common/errors";
 import type { CorosyncConf, CorosyncDevice } from "../../model/corosync/conf";
 import { allOptions, deviceOptions, selectOptions, wantedOptions } from "../../model/corosync/options";
 import { findStartRefusal, tracksExpectedVotes, waitsForAll } from "../../model/corosync/votequorum";
+import { missingVoteRemedy } from "../../model/votes";
 import { fencingWaitSeconds, type Watchdog } from "../../model/watchdog";
 import { checkStartable } from "./checks";
 import { checkDeviceTimeouts } from "./deviceTimeouts";
+import { expectedVotesOf, quorumOf } from "./requiredVotes";
 import type { PlannedNode } from "./spec";
 import { checkWatchdogTimeout, checkWatchdogVotes, describeWatchdog } from "./watchdog";
 
@@ -22,8 +24,10 @@ export interface StepsRequest {
   readonly conf: CorosyncConf;
   /** The names of the nodes that are online. */
   readonly online: ReadonlySet<string>;
-  /** Whether the quorum device gives its vote now. */
+  /** Whether the quorum device gives its vote to any node now. */
   readonly isDeviceVoting: boolean;
+  /** The names of the nodes that do not get that vote, and so count fewer votes than the others. */
+  readonly nodesWithoutDeviceVote?: ReadonlySet<string>;
   /** Whether a node has a corosync.conf that needs a restart, which an earlier run did not finish. */
   readonly isRestartPending: boolean;
   readonly nodes: readonly PlannedNode[];
@@ -123,6 +127,7 @@ class Planner {
   watchdog: Watchdog | undefined;
   private readonly online: Set<string>;
   private isDeviceVoting: boolean;
+  private readonly nodesWithoutDeviceVote: Set<string>;
   /** What is in corosync.conf already, but takes effect only in a restart. */
   private awaitingRestart: string | undefined;
 
@@ -131,6 +136,7 @@ class Planner {
     this.watchdog = request.watchdog;
     this.online = new Set(request.online);
     this.isDeviceVoting = request.isDeviceVoting;
+    this.nodesWithoutDeviceVote = new Set(request.nodesWithoutDeviceVote);
     if (request.isRestartPending) this.awaitingRestart = "the options of an interrupted run";
   }
 
@@ -152,6 +158,8 @@ class Planner {
     // The others get the new configuration before the node starts.
     this.add({ kind: "join", node: name, conf });
     this.assertQuorum(`adding ${name}`);
+    // The join starts corosync-qdevice on a node that does not run yet.
+    if (!this.online.has(name)) this.nodesWithoutDeviceVote.delete(name);
     this.online.add(name);
   }
 
@@ -251,23 +259,38 @@ class Planner {
       );
   }
 
+  /** Returns the online nodes that lack the vote which the quorum device gives to other nodes. */
+  private nodesWithFewerVotes(): string[] {
+    return this.isDeviceVoting ? [...this.online].filter((name) => this.nodesWithoutDeviceVote.has(name)).sort() : [];
+  }
+
+  /** Returns the votes as the online node counts them that has the fewest. */
   private countVotes(): { present: number; expected: number } {
-    const { nodes, nodeVotes, deviceVotes, expectedVotes = 0 } = this.conf;
+    const { nodes, deviceVotes } = this.conf;
+    const votesForAll = this.isDeviceVoting && this.nodesWithFewerVotes().length === 0;
     return {
       present: nodes
         .filter(({ name }) => this.online.has(name))
-        .reduce((total, { votes }) => total + votes, this.isDeviceVoting ? deviceVotes : 0),
-      expected: Math.max(expectedVotes, nodeVotes + deviceVotes),
+        .reduce((total, { votes }) => total + votes, votesForAll ? deviceVotes : 0),
+      expected: expectedVotesOf(this.conf),
     };
+  }
+
+  /** Returns the advice for the nodes that lack the device's vote, or undefined if there are none. */
+  private adviseOnDeviceVote(): string | undefined {
+    const nodes = this.nodesWithFewerVotes();
+    if (nodes.length === 0) return undefined;
+    return `The quorum device gives no vote to ${nodes.join(", ")}. ${missingVoteRemedy}.`;
   }
 
   private assertQuorumAfterStart(): void {
     const { present, expected } = this.countVotes();
     if (!waitsForAll(this.conf) || present >= expected) return this.assertQuorum("restarting corosync");
     const remedy =
-      this.conf.device && !this.isDeviceVoting
+      this.adviseOnDeviceVote() ??
+      (this.conf.device && !this.isDeviceVoting
         ? `The quorum device does not vote now: see "pcs quorum device status".`
-        : `Remove expected_votes from corosync.conf on every node, and run "corosync-cfgtool -R".`;
+        : `Remove expected_votes from corosync.conf on every node, and run "corosync-cfgtool -R".`);
     throw new PacemakerError(
       "conflict",
       `${this.request.clusterName}: after a restart, corosync would wait for all ${expected} votes, and only ${present} are present. ${remedy}`,
@@ -276,12 +299,13 @@ class Planner {
 
   private assertQuorum(action: string): void {
     const { present, expected } = this.countVotes();
-    const needed = this.conf.isTwoNode ? 1 : Math.floor(expected / 2) + 1;
+    const needed = quorumOf(this.conf);
     if (present >= needed) return;
     throw new PacemakerError(
       "conflict",
       `${this.request.clusterName}: ${action} would lose quorum, which stops all services: it needs ${needed} of ${expected} votes, and ${present} would be present. ` +
-        `Without ${this.offlineNodes().join(", ") || "the quorum device"}, too few votes remain. First start the nodes that are offline, or remove them from hosts.`,
+        (this.adviseOnDeviceVote() ??
+          `Without ${this.offlineNodes().join(", ") || "the quorum device"}, too few votes remain. First start the nodes that are offline, or remove them from hosts.`),
     );
   }
 }
