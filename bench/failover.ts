@@ -182,7 +182,8 @@ function figuresOf(stack: Stack, kind: DrillKind, report: Report): Record<string
 export async function drill(lab: Lab, kind: DrillKind, options: readonly string[]): Promise<Report> {
   const { stdout, stderr } = await ours(lab, ["drill", "--json", "--kind", kind, ...options]);
   // The exit code is 1 also after a report that says "no failover".
-  const report = JSON.parse(stdout || "{}") as Partial<Report>;
-  if (report.outageMs === undefined) throw new Error(`the drill "${kind}" failed: ${stderr}`);
+  const report = JSON.parse(stdout || "{}") as Partial<Report> & { errors?: string[]; downAtEnd?: string };
+  if (report.downAtEnd !== undefined) throw new Error(`the drill "${kind}" left mail down: ${report.downAtEnd}`);
+  if (report.errors || report.outageMs === undefined) throw new Error(`the drill "${kind}" failed: ${stderr}`);
   return report as Report;
 }

@@ -57,6 +57,8 @@ export interface DrillClient {
   longestWaitMs(): number;
   /** Returns how many attempts succeeded that began at or after `since`, in milliseconds since the epoch. */
   served(since: number): number;
+  /** Sends no further test message, and waits for the outcome of the current one. The attempts continue. */
+  finishMail(): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -70,6 +72,7 @@ export function startDrillClient(options: DrillClientOptions, drillId: string): 
   let refusals = 0;
   let longestWaitMs = 0;
   let isStopped = false;
+  let isMailFinished = false;
   const sockets = new Set<Socket>();
   const openSocket = (): Socket => {
     const socket = connect(options.port, options.ip);
@@ -91,7 +94,8 @@ export function startDrillClient(options: DrillClientOptions, drillId: string): 
     const socket = openSocket();
     let isRecorded = false;
     const recordResult = (ok: boolean): void => {
-      if (isRecorded) return;
+      // An attempt that the end of the client cuts short has not failed.
+      if (isRecorded || isStopped) return;
       isRecorded = true;
       probes.push({ began, ended: Date.now(), ok });
       if (ok) socket.end(options.greets ? "QUIT\r\n" : "");
@@ -165,7 +169,11 @@ export function startDrillClient(options: DrillClientOptions, drillId: string): 
   const probeTimer = setInterval(probe, probeIntervalMs);
   const patientTimer = setInterval(waitPatiently, patientIntervalMs);
   if (options.greets) holdSession();
-  const sending = options.mail && sendTestMessages(options, drillId, mails, () => isStopped);
+  const sending = options.mail && sendTestMessages(options, drillId, mails, () => isMailFinished);
+  const finishMail = async (): Promise<void> => {
+    isMailFinished = true;
+    await sending;
+  };
   return {
     probes,
     mails,
@@ -173,11 +181,12 @@ export function startDrillClient(options: DrillClientOptions, drillId: string): 
     refusals: () => refusals,
     longestWaitMs: () => longestWaitMs,
     served: (since) => probes.filter(({ ok, began }) => ok && began >= since).length,
+    finishMail,
     async stop() {
       isStopped = true;
       clearInterval(probeTimer);
       clearInterval(patientTimer);
-      await sending;
+      await finishMail();
       for (const socket of sockets) socket.destroy();
     },
   };

@@ -1,11 +1,13 @@
 /** `pulumi-pacemaker drill`: injects a fault and measures how long the failover takes. */
-import { performDrill, type DrillOptions } from "./run";
+import type { DrillOptions } from "./options";
+import { performDrill } from "./run";
 import type { Connection } from "../../common/connection";
 import { scaleLimit } from "../../common/timeoutFactor";
-import { drillReportToJson, formatDrillReport, drillKinds, isFencingProven, type DrillKind } from "./report";
+import { drillReportToJson, formatDrillReport, drillKinds, hasDrillPassed, type DrillKind } from "./report";
 import { formatDrillSvg } from "./svg";
 import { defineCommand, parseIntegerOption, type Output, type Cli } from "../command";
 import { connectionOptions, withConnection } from "../connection";
+import { reportFailure } from "../failure";
 import { writeText } from "../files";
 import { withInterruptSignal } from "../interrupt";
 import { UsageError } from "../usage";
@@ -19,9 +21,10 @@ interface DrillArguments extends Omit<DrillOptions, "tell" | "signal"> {
 export const drillCommand = defineCommand({
   usage: "[--kind KIND] [--group ID] [--svg FILE] [CONNECTION]",
   help: `drill injects one fault on the node that runs the stack, connects to the stack's
-address every 20 ms, and reports how long the outage lasted, and why. Each fault but
+address every 20 ms until the drill ends, and reports each outage. Each fault but
 fence is reverted; if the connection to the node is lost, the node reverts it itself.
-A drill is refused if Pacemaker's simulation shows that the stack would not survive.
+A drill is refused if Pacemaker's simulation shows that the stack would not survive,
+or if another node's own count of the votes shows that it would lose quorum.
 
   --kind KIND          standby: the node is put in standby (the default)
                        kill: the service's process is killed; Pacemaker detects it
@@ -100,19 +103,19 @@ A drill is refused if Pacemaker's simulation shows that the stack would not surv
   },
 });
 
-/** Runs a drill and prints its report. Returns exit code 0 if the service became available again. */
+/** Runs a drill and prints its report, also if it has failed. Returns exit code 0 if it has passed. */
 async function runDrill(
   cli: Cli,
   connection: Connection,
   { json, svg, ...options }: DrillArguments,
   { out, err }: Output,
 ): Promise<number> {
-  const { report, probes } = await withInterruptSignal(err, (signal) =>
+  const { report, probes, errors } = await withInterruptSignal(err, (signal) =>
     performDrill(cli.deployment.session(connection), { ...options, tell: (text) => err(`${text}\n`), signal }),
   );
   out(json ? `${JSON.stringify(drillReportToJson(report), undefined, 2)}\n` : formatDrillReport(report));
+  for (const error of errors) reportFailure(error, { json: false, check: false }, { out, err });
   // Write the SVG last. If its folder is missing, the report is already printed and the drill need not be repeated.
   if (svg !== undefined) writeText(svg, formatDrillSvg(report, probes));
-  if (report.fencing && !isFencingProven(report.fencing)) return 1;
-  return report.noFailoverWithinMs === undefined && report.refusesMail === undefined ? 0 : 1;
+  return hasDrillPassed(report) ? 0 : 1;
 }

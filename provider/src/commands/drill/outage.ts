@@ -12,41 +12,78 @@ export interface ClientProbe {
 export interface Outage {
   /** The time of the last answer before the outage, in milliseconds since the epoch. */
   readonly from: number;
-  /** The time of the first answer after the outage, in milliseconds since the epoch. */
+  /** The time of the first answer after the outage, or else the end of the drill, in milliseconds since the epoch. */
   readonly to: number;
 }
 
-/**
- * Returns the longest gap between two consecutive answers, among the gaps that end at or after `since`. Returns
- * undefined if there is no such gap.
- */
-export function findLongestOutage(probes: readonly ClientProbe[], since: number): Outage | undefined {
-  const answerTimes = probes
+/** A time without an answer is an outage from this length on, even if no attempt has failed in it. */
+const minSilenceMs = 250;
+
+/** What the client has seen from the fault to the end of the drill. */
+export interface ClientOutages {
+  /** Every time in which an attempt failed, or no answer came for `minSilenceMs`, in their order. */
+  readonly gaps: readonly Outage[];
+  /** The longest time between two answers. */
+  readonly outage?: Outage | undefined;
+  /** The longest of those that began before the fault was reverted. */
+  readonly failoverOutage?: Outage | undefined;
+  /** The longest of those that began after the fault was reverted. */
+  readonly onReturn?: Outage | undefined;
+}
+
+/** The times of a drill, in milliseconds since the epoch. */
+export interface DrillTimes {
+  readonly faultAt: number;
+  readonly revertedAt: number;
+  /** When the client stopped, if it was not served then. The last outage ends at this time. */
+  readonly unservedAt?: number | undefined;
+}
+
+export function findOutages(
+  probes: readonly ClientProbe[],
+  { faultAt, revertedAt, unservedAt }: DrillTimes,
+): ClientOutages {
+  const times = [...answerTimesOf(probes), ...(unservedAt === undefined ? [] : [unservedAt])];
+  const silences = times
+    .slice(1)
+    .map((to, index) => ({ from: times[index]!, to }))
+    .filter(({ to }) => to >= faultAt);
+  const failures = probes
+    .filter(({ ok }) => !ok)
+    .map(({ began }) => began)
+    .sort((a, b) => a - b);
+  let next = 0;
+  const gaps = silences.filter(({ from, to }) => {
+    while ((failures[next] ?? Infinity) < from) next += 1;
+    return to - from >= minSilenceMs || (failures[next] ?? Infinity) < to;
+  });
+  return {
+    gaps,
+    outage: longestOf(silences),
+    failoverOutage: longestOf(silences.filter(({ from }) => from <= revertedAt)),
+    onReturn: longestOf(silences.filter(({ from }) => from > revertedAt)),
+  };
+}
+
+const longestOf = (outages: readonly Outage[]): Outage | undefined =>
+  outages.reduce<Outage | undefined>(
+    (longest, one) => (!longest || one.to - one.from > longest.to - longest.from ? one : longest),
+    undefined,
+  );
+
+const answerTimesOf = (probes: readonly ClientProbe[]): number[] =>
+  probes
     .filter(({ ok }) => ok)
     .map(({ ended }) => ended)
     .sort((a, b) => a - b);
-  const before = answerTimes.filter((time) => time < since).at(-1);
-  const after = answerTimes.filter((time) => time >= since);
-  const times = before === undefined ? after : [before, ...after];
-  let longest: Outage | undefined;
-  for (let index = 1; index < times.length; index++) {
-    const gap = { from: times[index - 1]!, to: times[index]! };
-    if (!longest || gap.to - gap.from > longest.to - longest.from) longest = gap;
-  }
-  return longest;
-}
 
 /**
  * Returns the intervals in which the client was served, for the timeline. Answers at most `maxGapMs` apart form one
  * interval.
  */
 export function findServedIntervals(probes: readonly ClientProbe[], maxGapMs: number): Outage[] {
-  const answerTimes = probes
-    .filter(({ ok }) => ok)
-    .map(({ ended }) => ended)
-    .sort((a, b) => a - b);
   const intervals: Outage[] = [];
-  for (const time of answerTimes) {
+  for (const time of answerTimesOf(probes)) {
     const last = intervals.at(-1);
     if (last && time - last.to <= maxGapMs) intervals[intervals.length - 1] = { from: last.from, to: time };
     else intervals.push({ from: time, to: time });

@@ -1,6 +1,6 @@
 /** Defines the report of a drill and formats it as text and JSON. */
 import { formatTable } from "../format/table";
-import type { Outage } from "./outage";
+import type { ClientOutages, Outage } from "./outage";
 import type { Phase } from "./phases";
 
 /** The faults that a drill can inject: the values of `--kind`. */
@@ -60,18 +60,23 @@ export interface FencingReport {
 export const isFencingProven = ({ node, restarted, silent }: FencingReport): boolean =>
   restarted.length === 1 && restarted[0] === node && silent.length === 0;
 
-export interface DrillReport {
+export interface DrillReport extends ClientOutages {
   readonly kind: DrillKind;
   readonly target: string;
   readonly address: string;
   readonly port: number;
+  /** Whether the client has waited for an SMTP greeting. */
+  readonly greets: boolean;
   /** The node that ran the target before the fault. */
   readonly from: string;
   /** The node that served clients after the fault. */
   readonly to: string;
   /** When the fault was injected, in milliseconds since the epoch. */
   readonly fault: number;
-  readonly outage?: Outage | undefined;
+  /** Set to the cause if the client was not served at the end of the drill, or its mail would have been refused. */
+  readonly downAtEnd?: string | undefined;
+  /** The messages of the errors, if the drill has failed after it began to inject the fault. */
+  readonly errors?: readonly string[];
   /**
    * Set to the time limit if a hang caused no failover within it. The outage then lasted until the drill reverted the
    * fault.
@@ -79,8 +84,7 @@ export interface DrillReport {
   readonly noFailoverWithinMs?: number;
   /** Set to the cause if the node greeted clients after the failover, but would not have accepted their mail. */
   readonly refusesMail?: string | undefined;
-  /** The longest gap between answers after the fault was reverted. */
-  readonly onReturn?: Outage | undefined;
+  /** The phases of `failoverOutage`. */
   readonly phases: readonly Phase[];
   readonly probes: number;
   readonly failedProbes: number;
@@ -108,25 +112,41 @@ export interface DrillReport {
 export const outageDurationMs = (outage: Outage | undefined): number =>
   outage ? Math.round(outage.to - outage.from) : 0;
 
-/** Returns the report for `--json`. Durations are in milliseconds, and `outageBeganMs` is relative to the fault. */
+export const totalOutageMs = (gaps: readonly Outage[]): number =>
+  gaps.reduce((sum, gap) => sum + outageDurationMs(gap), 0);
+
+/** Whether the drill has shown what it was meant to show, and has left the service running. */
+export const hasDrillPassed = ({ downAtEnd, errors, fencing, noFailoverWithinMs, refusesMail }: DrillReport): boolean =>
+  [downAtEnd, errors, noFailoverWithinMs, refusesMail].every((finding) => finding === undefined) &&
+  (!fencing || isFencingProven(fencing));
+
+/** Returns the report for `--json`. Durations are in milliseconds, and the beginnings are relative to the fault. */
 export function drillReportToJson(report: DrillReport): object {
-  const { fault, outage, onReturn, phases, ...others } = report;
+  const { downAtEnd, fault, gaps, outage, failoverOutage, onReturn, phases, ...others } = report;
   return {
+    ...(downAtEnd !== undefined && { downAtEnd }),
     ...others,
     fault: new Date(fault).toISOString(),
     outageMs: outageDurationMs(outage),
     ...(outage && { outageBeganMs: Math.round(outage.from - fault) }),
+    totalOutageMs: totalOutageMs(gaps),
+    gaps: gaps.map((gap) => ({ beganMs: Math.round(gap.from - fault), durationMs: outageDurationMs(gap) })),
+    failoverOutageMs: outageDurationMs(failoverOutage),
     onReturnMs: outageDurationMs(onReturn),
     phases: Object.fromEntries(phases.map(({ name, from, to }) => [name, Math.round((to - from) * 1000)])),
   };
 }
 
-const formatSeconds = (durationMs: number): string => `${(durationMs / 1000).toFixed(2)} s`;
+export const formatSeconds = (durationMs: number): string => `${(durationMs / 1000).toFixed(2)} s`;
+
+/** The words with which a report begins if the service is down at the end of the drill. */
+export const downHeading = ({ greets }: DrillReport): string => (greets ? "MAIL IS DOWN" : "THE SERVICE IS DOWN");
 
 /** Describes between which nodes the stack moved, or that it did not fail over, for the title of a report. */
 export function describeFailover(report: DrillReport): string {
   const { from, to, noFailoverWithinMs, fencing } = report;
   if (fencing && !isFencingProven(fencing)) return `on ${from}: the fencing of ${fencing.node} is not proven`;
+  if (report.errors) return `${from === to ? `on ${from}` : `from ${from} to ${to}`}: the drill did not finish`;
   if (fencing && from === to) return `stays on ${from}`;
   return noFailoverWithinMs === undefined
     ? `from ${from} to ${to}`
@@ -137,7 +157,7 @@ export function describeFailover(report: DrillReport): string {
 export function formatDrillReport(report: DrillReport): string {
   const { kind, target, address, port, mail } = report;
   const rows = [
-    ["outage seen by the client", formatSeconds(outageDurationMs(report.outage))],
+    ...outageRows(report),
     ...report.phases.map(({ name, from: begin, to: end }) => [`  ${name}`, formatSeconds((end - begin) * 1000)]),
     ...(report.refusesMail === undefined ? [] : [["mail is still refused", report.refusesMail]]),
     ["outage after reverting the fault", formatSeconds(outageDurationMs(report.onReturn))],
@@ -148,9 +168,33 @@ export function formatDrillReport(report: DrillReport): string {
     ...(report.fencing ? fencingRows(report.fencing) : detectionRows(report)),
   ];
   return (
+    (report.downAtEnd === undefined ? "" : `${downHeading(report)}: ${report.downAtEnd}\n`) +
     `${kind}: ${target} (${address}:${port}) ${describeFailover(report)}\n` +
     formatTable(["", ""], rows).split("\n").slice(1).join("\n")
   );
+}
+
+/** How many gaps the table lists one by one. */
+const maxListedGaps = 10;
+
+/** Returns the rows above the phases. The last of them is the outage that the phases divide. */
+function outageRows({ fault, gaps, outage, failoverOutage }: DrillReport): string[][] {
+  const label = "outage seen by the client";
+  const secondsOf = (one: Outage | undefined): string => formatSeconds(outageDurationMs(one));
+  const failoverRow = ["outage before reverting the fault", secondsOf(failoverOutage)];
+  if (gaps.length <= 1) {
+    const isOnReturn = gaps.length === 1 && outage?.from !== failoverOutage?.from;
+    return [[label, secondsOf(outage)], ...(isOnReturn ? [failoverRow] : [])];
+  }
+  const shorter = [...gaps].sort((a, b) => outageDurationMs(b) - outageDurationMs(a)).slice(maxListedGaps);
+  return [
+    [label, `${formatSeconds(totalOutageMs(gaps))} in ${gaps.length} gaps, the longest ${secondsOf(outage)}`],
+    ...gaps
+      .filter((gap) => !shorter.includes(gap))
+      .map((gap) => [`  ${formatSeconds(Math.max(0, gap.from - fault))} after the fault`, secondsOf(gap)]),
+    ...(shorter.length > 0 ? [[`  in ${shorter.length} more`, formatSeconds(totalOutageMs(shorter))]] : []),
+    failoverRow,
+  ];
 }
 
 function fencingRows(fencing: FencingReport): string[][] {
@@ -185,6 +229,7 @@ function mailRows(mail: MailReport): string[][] {
 
 /** Returns the table rows that say how soon the fault is detected, and which setting controls that time. */
 function detectionRows({ kind, bounds }: DrillReport): string[][] {
+  if (kind === "fence") return [];
   if (kind === "hang") return [hangDetectionRow(bounds.healthCheck)];
   if (kind === "kill" && bounds.reportsCrashes)
     return [["detected", "at once: systemd reports the crash to Pacemaker"]];
