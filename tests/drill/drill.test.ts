@@ -1,7 +1,7 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCorosyncTimeouts } from "../../provider/src/commands/drill/target";
-import { findLongestOutage, findServedIntervals, type ClientProbe } from "../../provider/src/commands/drill/outage";
+import { findOutages, findServedIntervals, type ClientProbe } from "../../provider/src/commands/drill/outage";
 import { parseFailoverLog, computeFailoverPhases } from "../../provider/src/commands/drill/phases";
 import { drillReportToJson, formatDrillReport, type DrillReport } from "../../provider/src/commands/drill/report";
 import { formatDrillSvg } from "../../provider/src/commands/drill/svg";
@@ -83,14 +83,39 @@ const probe = (ended: number, ok = true): ClientProbe => ({ began: ended - 5, en
 const probes = [probe(100), probe(120), probe(140), probe(160, false), probe(180, false), probe(1200), probe(1220)];
 
 test("an outage is the longest gap between two responses, regardless of when the attempts ended", () => {
-  assert.deepEqual(findLongestOutage(probes, 130), { from: 140, to: 1200 });
-  assert.deepEqual(findLongestOutage([...probes].reverse(), 130), { from: 140, to: 1200 });
-  assert.equal(findLongestOutage([probe(1), probe(2, false)], 0), undefined);
+  const times = { faultAt: 130, revertedAt: 1210 };
+  assert.deepEqual(findOutages(probes, times).outage, { from: 140, to: 1200 });
+  assert.deepEqual(findOutages([...probes].reverse(), times).gaps, [{ from: 140, to: 1200 }]);
   assert.deepEqual(findServedIntervals(probes, 250), [
     { from: 100, to: 140 },
     { from: 1200, to: 1220 },
   ]);
 });
+
+test("every gap from the fault on counts, also one that has not ended", () => {
+  const answers = [0, 900, 1000, 1020, 3000, 3020, 3060, 3080, 5000, 5020].map((at) => probe(at));
+  const [failover, dropped, onReturn, last] = [
+    { from: 1020, to: 3000 },
+    { from: 3020, to: 3060 },
+    { from: 3080, to: 5000 },
+    { from: 5020, to: 135_020 },
+  ];
+  const seen = [...answers, probe(3040, false)];
+  assert.deepEqual(findOutages(seen, { faultAt: 1010, revertedAt: 3070 }), {
+    gaps: [failover, dropped, onReturn],
+    outage: failover,
+    failoverOutage: failover,
+    onReturn,
+  });
+  assert.deepEqual(findOutages(seen, { faultAt: 1010, revertedAt: 3070, unservedAt: last.to }), {
+    gaps: [failover, dropped, onReturn, last],
+    outage: last,
+    failoverOutage: failover,
+    onReturn: last,
+  });
+});
+
+const outage = { from: 1795713115500, to: 1795713120900 };
 
 const report: DrillReport = {
   kind: "standby",
@@ -100,7 +125,10 @@ const report: DrillReport = {
   from: "node-01",
   to: "node-02",
   fault: 1795713115100,
-  outage: { from: 1795713115500, to: 1795713120900 },
+  greets: true,
+  gaps: [outage],
+  outage,
+  failoverOutage: outage,
   onReturn: { from: 1795713125000, to: 1795713125040 },
   phases: computeFailoverPhases(failover),
   probes: 400,
@@ -159,6 +187,40 @@ detected                          at once: the cluster is notified directly
   );
 });
 
+test("each format has every gap, and says first that mail is down", () => {
+  const last = { from: report.fault + 10_000, to: report.fault + 140_000 };
+  const down = { ...report, gaps: [outage, last], outage: last, onReturn: last, downAtEnd: "no answer" };
+  assert.deepEqual(formatDrillReport(down).replace(/ +/g, " ").split("\n").slice(0, 7), [
+    "MAIL IS DOWN: no answer",
+    "standby: smtp-stack (192.0.2.25:25) from node-01 to node-02",
+    "outage seen by the client 135.40 s in 2 gaps, the longest 130.00 s",
+    " 0.40 s after the fault 5.40 s",
+    " 10.00 s after the fault 130.00 s",
+    "outage before reverting the fault 5.40 s",
+    " detect 0.29 s",
+  ]);
+  const json = drillReportToJson(down) as Record<string, unknown>;
+  assert.equal(Object.keys(json)[0], "downAtEnd");
+  assert.deepEqual([json.outageMs, json.totalOutageMs, json.failoverOutageMs], [130_000, 135_400, 5400]);
+  assert.deepEqual(json.gaps, [
+    { beganMs: 400, durationMs: 5400 },
+    { beganMs: 10_000, durationMs: 130_000 },
+  ]);
+  assert.match(
+    formatDrillSvg(down, []),
+    />MAIL IS DOWN\. standby: .*, 135.40 s without an answer in 2 gaps<[^]*no answer: 5.40 s[^]*no answer: 130.00 s/,
+  );
+  assert.match(formatDrillReport({ ...down, greets: false }), /^THE SERVICE IS DOWN: /);
+});
+
+test("the table adds up the gaps beyond the ten longest", () => {
+  const gaps = Array.from({ length: 12 }, (_, index) => {
+    const from = report.fault + 2000 * index;
+    return { from, to: from + 100 * (index + 1) };
+  });
+  assert.match(formatDrillReport({ ...report, gaps }), /7.80 s in 12 gaps.*\n {2}4.00 s after[^]*in 2 more +0.30 s\n/);
+});
+
 test("a report names what limits the detection of a hang, and of a crash that systemd reports", () => {
   const lastLine = (kind: DrillReport["kind"], bounds: object) =>
     formatDrillReport({ ...report, kind, bounds: { ...report.bounds, ...bounds } })
@@ -215,6 +277,7 @@ test("the SVG labels a long outage, keeps a short one visible, and truncates lon
     formatDrillSvg(
       {
         ...report,
+        gaps: [{ from: fault, to: fault + ms }],
         outage: { from: fault, to: fault + ms },
         phases: [],
         from: "node-01.mail.a-department.example.org",

@@ -3,11 +3,12 @@ import { newCluster } from "../resources/fakeSsh";
 import { join } from "node:path";
 import { toBase64 } from "../../provider/src/cluster/machines/scripts";
 import { readNodeScript } from "../../provider/src/common/nodeScripts";
-import type { CorosyncConf } from "../../provider/src/model/corosync/conf";
+import { CorosyncConf } from "../../provider/src/model/corosync/conf";
 import type { ClusterRequest } from "../../provider/src/operations/formation/survey";
 import type { ClusterSpec } from "../../provider/src/plan/formation/spec";
 import { REPO } from "../../harness/places";
 import { sessionFor, startRun } from "../support/deployment";
+import { quorumtoolOn } from "../support/quorumtool";
 import { confOf } from "./support";
 
 export const urn = "urn:pulumi:test::mail::pacemaker:index:Cluster::mail";
@@ -30,6 +31,10 @@ class FakeMachine {
   previous = "";
   pending: string | undefined;
   readonly active = new Set<string>();
+  /** Whether the quorum device in its corosync.conf gives it a vote. */
+  hasDeviceVote = false;
+  /** Whether corosync-quorumtool prints anything. */
+  showsVotes = true;
   /** Whether corosync fails to start from a file. */
   rejects: (conf: string) => boolean = () => false;
   /** What it prints as the host of a quorum device. */
@@ -58,6 +63,7 @@ class FakeMachine {
         ? ["enabled sbd", `sbd SBD_WATCHDOG_DEV=${this.sbd[0]}`, `sbd SBD_WATCHDOG_TIMEOUT=${this.sbd[1]}`]
         : []),
       ...(this.rejoinWait ? ["enabled pulumi-pacemaker-rejoin"] : []),
+      ...(this.hasDeviceVote ? ["device-vote yes"] : []),
       ...packages.map((name) => `installed ${name}`),
       ...[...this.active].map((unit) => `active ${unit}`),
     ];
@@ -79,6 +85,18 @@ class FakeMachine {
     if (!this.active.has("corosync")) this.active.delete("sbd");
     return { previous: this.previous, "device-users": this.deviceUsers }[action!] ?? "";
   }
+}
+
+function membershipOn(machine: FakeMachine, machines: readonly FakeMachine[]): string {
+  if (!machine.showsVotes || !machine.active.has("corosync")) return "";
+  const { nodes, device, isTwoNode } = new CorosyncConf(machine.conf!);
+  const namesOf = (some: readonly FakeMachine[]) => some.map(({ hostName }) => hostName);
+  return quorumtoolOn(machine.hostName, {
+    members: namesOf(machines.filter(({ active, conf }) => active.has("corosync") && conf !== undefined)),
+    nodeCount: nodes.length,
+    deviceVoters: device && namesOf(machines.filter(({ hasDeviceVote }) => hasDeviceVote)),
+    isTwoNode,
+  });
 }
 
 /** A running cluster of the first `count` of five machines, which the Cluster with `urn` has created. */
@@ -105,8 +123,7 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
       const [program, option, script, , ...words] = argv;
       if (script === actionScript) {
         record(words.join(" "));
-        const running = machines.filter(({ active }) => active.has("corosync")).length;
-        if (words[0] === "membership") return printed(`Nodes: ${running}\nQuorate: Yes\n`);
+        if (words[0] === "membership") return printed(membershipOn(machine, machines));
         const output = machine.run(words, String(options?.stdin ?? ""));
         return output === undefined ? { code: 1, stdout: "", stderr: "corosync has ended" } : printed(output);
       }

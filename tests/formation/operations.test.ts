@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { parseCib } from "../../provider/src/model/cib";
 import { clusterMarks } from "../../provider/src/model/settings";
+import { convergeCluster } from "../../provider/src/operations/formation/converge";
 import { destroyCluster } from "../../provider/src/operations/formation/destroy";
 import { removeNode } from "../../provider/src/operations/formation/leave";
 import { restartWithConf } from "../../provider/src/operations/formation/restart";
@@ -25,6 +26,20 @@ describe("deleting a Cluster", () => {
       "destroy node-03",
     ]);
   });
+
+  for (const [title, suffix, destroyed] of [
+    ["after a lost state takes down the cluster that a stack of the same name has created", "", 3],
+    ["leaves the cluster of another stack running", "-other", 0],
+  ] as const)
+    test(title, async () => {
+      const { request, actions } = formedCluster();
+      const { connection } = request.spec;
+      const hostKeys = Object.fromEntries(connection.hosts.map((host) => [host, "SHA256:pinned"]));
+      const spec = { ...request.spec, startOnBoot: false, connection: { ...connection, hostKeys } };
+      const withoutState = { ...request, spec, urn: `${request.urn}${suffix}`, record: undefined };
+      await destroyCluster({ ...withoutState, record: await convergeCluster(withoutState) });
+      assert.equal(actions.filter(({ action }) => action === "destroy").length, destroyed);
+    });
 
   test("is refused while the cluster has a single resource", async () => {
     const { cluster, request, actions } = formedCluster();

@@ -5,13 +5,14 @@ import { combinations, simulateNodeLosses } from "../../provider/src/preview/sur
 import type { ShadowCluster } from "../../provider/src/preview/shadow/cluster";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
+import { quorumtoolOn } from "../support/quorumtool";
 
-/** The losses that are tried where corosync says this: which nodes, and whether the others have a quorum. */
-async function tried(quorumtoolOutput: string): Promise<[string, boolean][]> {
-  const fake = new FakeCluster();
+/** The losses that are tried where corosync says this on each host: which nodes, and whether the others have a quorum. */
+async function tried(outputOn: (node: string) => string, hosts = ["one", "two"]): Promise<[string, boolean][]> {
+  const fake = new FakeCluster(hosts);
   for (const node of fake.nodes)
     node.answer = (argv) =>
-      argv[0]?.endsWith("corosync-quorumtool") ? { code: 0, stdout: quorumtoolOutput, stderr: "" } : undefined;
+      argv[0]?.endsWith("corosync-quorumtool") ? { code: 0, stdout: outputOn(node.name), stderr: "" } : undefined;
   const lost: [string, boolean][] = [];
   const shadow = {
     session: sessionFor(fake.connection, fake.open),
@@ -43,15 +44,33 @@ suite("simulated node losses", () => {
   });
 
   test("cover only online nodes, and use corosync's vote counts", async () => {
-    assert.deepEqual(await tried("Total votes: 2\nQuorum: 1\n"), [
+    assert.deepEqual(await tried(() => "Total votes: 2\nQuorum: 1\n"), [
       ["one", true],
       ["two", true],
       ["one,two", false],
     ]);
-    await assert.rejects(tried("Cannot initialize the service\n"), {
+    await assert.rejects(tried(() => "Cannot initialize the service\n"), {
       kind: "cluster",
       message: /votes could not be read from .* on \S+, so .*grant that user any missing permissions/,
     });
+  });
+
+  test("use the votes that the survivor counts", async () => {
+    const outputOn = (node: string) => quorumtoolOn(node, { members: ["one", "two"], deviceVoters: ["one"] });
+    assert.deepEqual((await tried(outputOn)).slice(0, 2), [
+      ["one", false],
+      ["two", true],
+    ]);
+  });
+
+  test("need every node among the hosts only if there is a quorum device", async () => {
+    const members = ["one", "two"];
+    const withoutDevice = await tried((node) => quorumtoolOn(node, { members, isTwoNode: true }), ["one"]);
+    assert.deepEqual(withoutDevice[0], ["one", true]);
+    await assert.rejects(
+      tried((node) => quorumtoolOn(node, { members, deviceVoters: members }), ["one"]),
+      /votes could not be read from .* on two, /,
+    );
   });
 
   test("mark only the lost nodes as down in the CIB", () => {

@@ -225,7 +225,6 @@ for (const suite of onlyOn("bookworm"))
         assert.match(await guide.run(check), /^PACEMAKER OK/m);
         assert.deepEqual(await running(), before);
       } finally {
-        // Only the state that has formed the cluster takes it down.
         await guide.run("rm -rf ~/.pulumi; mv ~/lost/.pulumi ~/lost/.mail-passphrase ~; mv ~/lost/*.yaml .");
       }
     });

@@ -3,11 +3,12 @@ import type { Observation } from "../../cluster/observation";
 import { hangDetectionMs, isServiceFault, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
 import { isFencingDevice, type Cib } from "../../model/cib";
+import type { JointView } from "../../model/jointView";
 import { isTrue, parsePlacement } from "../../model/placement";
 import { configurationOf, parseSettingSet } from "../../model/settings";
 import { parseSimulatedOutcome } from "../../model/simulatedStatus";
 import { child, children } from "../../model/xml";
-import { parseToolOutput, runClusterCommand, type NodeClient } from "../../cluster/nodes/nodeSet";
+import { parseToolOutput, runClusterCommand } from "../../cluster/nodes/nodeSet";
 import { findOperatorHold } from "../../diagnosis/explain";
 import { findQuorumRefusal } from "./quorumRefusal";
 import type { DrillTarget } from "./target";
@@ -69,13 +70,13 @@ function findHangRefusal(target: DrillTarget, request: DrillRequest): string | u
 }
 
 /**
- * Refuses a drill if the cluster is degraded or in maintenance, if the fault would go undetected or cause fencing, or
- * if Pacemaker's simulation shows that resources would have no node to run on.
+ * Refuses a drill if the cluster is degraded or in maintenance, if the fault would go undetected or cause fencing, if
+ * another node would lose quorum, or if Pacemaker's simulation shows that resources would have no node to run on.
  *
  * @throws PacemakerError (conflict) with the reason.
  */
 export async function assertDrillIsSafe(
-  session: NodeClient,
+  view: JointView,
   target: DrillTarget,
   observation: Observation,
   request: DrillRequest,
@@ -123,7 +124,7 @@ export async function assertDrillIsSafe(
     refuse(
       `shutdown-lock is true: the resources on ${target.node} would wait for that node to return instead of failing over`,
     );
-  const quorumRefusal = await findQuorumRefusal(session, status, kind, target.node);
+  const quorumRefusal = findQuorumRefusal(view, status, kind, target.node);
   if (quorumRefusal !== undefined) refuse(quorumRefusal);
   // Simulate the loss of the node by putting it in standby in a copy of the CIB. With `--node-down`, crm_simulate 3.0
   // exits before it prints a result.

@@ -1,23 +1,21 @@
 /** Finds the reason to refuse a drill in the votes that each node counts. */
-import type { NodeClient } from "../../cluster/nodes/nodeSet";
-import { readVotesOfEach } from "../../cluster/nodes/votes";
+import type { JointView } from "../../model/jointView";
 import type { ClusterStatus } from "../../model/status";
 import { explainSurvivorQuorumLoss } from "../../model/survivorVotes";
 import type { Votes } from "../../model/votes";
 import type { DrillKind } from "./report";
 
 /** Returns why the other nodes might have no quorum without the node, or why it would go on alone after a cut. */
-export async function findQuorumRefusal(
-  session: NodeClient,
+export function findQuorumRefusal(
+  { votesByNode }: JointView,
   status: ClusterStatus,
   kind: DrillKind,
   node: string,
-): Promise<string | undefined> {
+): string | undefined {
   const takesVoteAway = kind === "stop-node" || kind === "cut" || kind === "fence";
   if (!takesVoteAway && !status.fencing) return undefined;
-  const voters = status.nodes.filter(({ isRemote }) => !isRemote).map(({ name }) => name);
-  const votesByNode = await readVotesOfEach(session, voters);
-  const loss = explainSurvivorQuorumLoss(votesByNode, voters.includes(node) ? [node] : []);
+  // A remote node has no vote.
+  const loss = explainSurvivorQuorumLoss(votesByNode, votesByNode.has(node) ? [node] : []);
   if (loss !== undefined)
     return `${takesVoteAway ? `without ${node},` : `Pacemaker fences ${node} if a stop fails there, and then`} ${loss}`;
   if (kind === "cut" && [...votesByNode.values()].some((votes) => keepsRunningWhenIsolated(status, votes, node)))

@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import type { ClusterReader } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
 import { findNode } from "../../remotePostfix/queues";
+import { findAddressRefusal, readAgreedView } from "./agreement";
 import { startDrillClient } from "./client";
 import { fenceAndAwaitReturn, injectAndRevertFault, interruptedError, type RunningDrill } from "./course";
 import { findFenceRefusal } from "./fenceRefusal";
@@ -32,13 +33,18 @@ export interface DrillResult {
  */
 export async function performDrill(session: ClusterReader, options: DrillOptions): Promise<DrillResult> {
   const { kind, port, greets, signal } = options;
+  const firstView = await readAgreedView(session, kind);
   const { target, observation } = await findDrillTarget(session, options.group);
   const crashReport = kind === "kill" ? await inspectCrashReport(session, target) : undefined;
   const { node = target.node } = options;
-  const refusal = kind === "fence" ? await findFenceRefusal(session, observation, node) : undefined;
+  const refusal =
+    findAddressRefusal(firstView, target) ??
+    (kind === "fence" ? await findFenceRefusal(session, observation, node) : undefined);
   if (refusal !== undefined)
-    throw new PacemakerError("conflict", `${target.id}: cannot run the drill "fence": ${refusal}. Nothing was done.`);
-  await assertDrillIsSafe(session, { ...target, node }, observation, { ...options, ...crashReport });
+    throw new PacemakerError("conflict", `${target.id}: cannot run the drill "${kind}": ${refusal}. Nothing was done.`);
+  // The trials of the fencing devices can take minutes, in which a node may have lost a vote.
+  const view = kind === "fence" ? await readAgreedView(session, kind) : firstView;
+  await assertDrillIsSafe(view, { ...target, node }, observation, { ...options, ...crashReport });
   const faultNode = await findNode(session, node);
   if (isServiceFault(kind)) await assertUnitIsNotWrapper(kind, faultNode, target);
   await assertNodesTakeMail(session, kind, target, observation);

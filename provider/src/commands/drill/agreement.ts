@@ -1,0 +1,46 @@
+/** Refuses a drill unless all hosts that answer have the same view of the cluster. */
+import { readJointView } from "../../cluster/nodes/hostReports";
+import type { NodeClient } from "../../cluster/nodes/nodeSet";
+import { PacemakerError } from "../../common/errors";
+import { isUnannounced } from "../../model/addresses";
+import type { Disagreement, JointView } from "../../model/jointView";
+import { sameAddress } from "../../model/network";
+import type { DrillKind } from "./report";
+import type { DrillTarget } from "./target";
+
+const predicates: Readonly<Record<Disagreement["kind"], string>> = {
+  frozen: "has a corosync that does not answer",
+  stale: "takes itself for a member, but the others count it as offline",
+  split: "runs in another partition",
+  unresponsive: "counts as online, but its Pacemaker does not answer",
+  stray: "runs a cluster of its own",
+  foreign: "belongs to another cluster",
+};
+
+const advice = `"npx pulumi-pacemaker explain" says how to repair that`;
+
+/**
+ * Returns the joint view of the hosts.
+ *
+ * @throws PacemakerError (conflict) if a host contradicts it, or no side has quorum.
+ */
+export async function readAgreedView(session: NodeClient, kind: DrillKind): Promise<JointView> {
+  const { view } = await readJointView(session);
+  if (view.isDecided && view.disagreements.length === 0) return view;
+  const findings = view.disagreements.map(({ subject, kind }) => `${subject} ${predicates[kind]}`);
+  const reason =
+    findings.length > 0
+      ? `the hosts disagree about the cluster: ${findings.join("; ")}`
+      : "the hosts do not form one partition with quorum";
+  throw new PacemakerError("conflict", `cannot run the drill "${kind}": ${reason}. ${advice}. Nothing was done.`);
+}
+
+/** Returns the reason to refuse a drill if a node has the address that Pacemaker has not given it to. */
+export function findAddressRefusal({ addressesByNode }: JointView, { ip, node }: DrillTarget): string | undefined {
+  const others = [...addressesByNode]
+    .filter(([name]) => name !== node)
+    .filter(([, addresses]) => addresses.some((one) => sameAddress(one.ip, ip) && !isUnannounced(one.nic)))
+    .map(([name]) => name);
+  if (others.length === 0) return undefined;
+  return `Pacemaker runs ${ip} on ${node}, but ${others.join(", ")} has that address. ${advice}`;
+}
