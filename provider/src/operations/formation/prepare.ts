@@ -171,7 +171,9 @@ async function planExisting(
     );
   // The present votes hold only until a step changes them. The later steps are checked again when their turn comes.
   const first = steps.find(affectsQuorum);
-  if (first) await assertSurvivorsKeepQuorum({ survey, members, running: runningNodeNames(members) }, first);
+  // After an interrupted reload, corosync may count by the former file until this run has finished that reload.
+  const isReloadPending = [...members.values()].some(({ facts }) => facts.pending === "reload");
+  if (first && !isReloadPending) await assertSurvivorsKeepQuorum({ survey, members, running: runningNodeNames(members) }, first);
   if (steps.some(restartsCorosync)) assertRestartable(spec.clusterName, observation);
   warnOfMissingFencing(survey, observation, steps);
   await checkLeavingNodes(survey, session, observation, steps);
