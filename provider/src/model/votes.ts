@@ -47,7 +47,7 @@ export function findNodesWithoutDeviceVote(text: string): string[] {
   return rows.filter(([, state]) => !state!.startsWith("A,V,")).map(([, , name]) => name!);
 }
 
-export const missingVoteRemedy = `Start corosync-qnetd on its host and corosync-qdevice on the nodes, and see "pcs quorum device status"`;
+export const missingVoteRemedy = `Start corosync-qnetd on its host and corosync-qdevice on the nodes, and see "pcs quorum device status". If that host was rebuilt, run "pulumi up --refresh"`;
 
 /**
  * Explains why the remaining nodes would have no quorum if the given nodes were lost at the same time. Returns
