@@ -79,6 +79,8 @@ const withoutFencing = (lab: Lab): Benchmark =>
     cut: (node) => stopNode(lab, node),
     async restore(node, survivor) {
       await query(lab, survivor, "crm_attribute --name stonith-enabled --delete");
+      // The fencing begins now, and would reset a node that has rejoined.
+      await waitFenced(lab, node);
       await startNode(lab, node);
     },
   });
