@@ -40,7 +40,7 @@ function tablesOf(figures: Figures): Record<string, string> {
     keepalived: measuredTable(keepalivedHead, keepalivedRows(figures)),
     hang: hangTable(figures),
     replication: replicationTable(figures),
-    fencing: fencingTable(figures),
+    fencing: measuredTable(["fencing", "seconds without a greeting", "if the node was the DC"], fencingRows(figures)),
     smtp: smtpTables(figures),
     cost: costTable(figures),
     runs: runsTables(figures),
@@ -77,8 +77,8 @@ function replicationTable(figures: Figures): string {
 }
 
 /** The first round hits the DC, and so has its own column. */
-function fencingTable(figures: Figures): string {
-  const rows = Object.entries({
+export function fencingRows(figures: Figures): string[][] {
+  return Object.entries({
     none: fencingFigures.without,
     "the watchdog alone": fencingFigures.watchdog,
     "a live BMC": fencingFigures.liveBmc,
@@ -87,7 +87,6 @@ function fencingTable(figures: Figures): string {
     const first = figures.values.get(name)?.[0];
     return [label, medianCell(figures, name), first === undefined ? missing : withTwoDigits(first)];
   });
-  return measuredTable(["fencing", "seconds without a greeting", "if the node was the DC"], rows);
 }
 
 function smtpTables(figures: Figures): string {

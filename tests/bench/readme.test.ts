@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { costFigure, costMeasures } from "../../bench/costFigures";
 import { keepalivedRows } from "../../bench/keepalived/table";
+import { fencingRows } from "../../bench/page";
 import { publishedFolder } from "../../bench/publish";
 import { readResults } from "../../bench/results";
 import { deliveryInputs } from "../../harness/delivery/stack";
@@ -26,11 +27,16 @@ test("the README's program has the inputs that the bench measures", () => {
 test("the README's figures are the recorded ones", () => {
   const figures = readResults(publishedFolder);
   const [, section = ""] = /^## Figures\n([^]*?)^## /m.exec(readme) ?? [];
-  const rows = [...section.matchAll(/^\|(.*)\|$/gm)].map(([, row]) => row!.split("|").map((cell) => cell.trim()));
+  const cellsOf = (row: string) =>
+    row
+      .split("|")
+      .slice(1, -1)
+      .map((cell) => cell.trim());
+  const tables = section.match(/(^\|.*\n)+/gm)!.map((table) => table.trim().split("\n").slice(2).map(cellsOf));
   const measuredForAll = keepalivedRows(figures).filter((row) => !row.includes("-"));
-  assert.deepEqual(rows.slice(2), measuredForAll);
+  assert.deepEqual(tables, [measuredForAll, fencingRows(figures)]);
 
   const [idle, up] = costMeasures.map((one) => figures.median(costFigure("the README's program", one))?.toFixed(0));
   assert.ok(section.includes(`takes ${up} s. An idle node uses ${idle} ms`), section);
-  for (const part of ["keepalived", "cost"]) assert.equal(figures.parts.get(part)?.rounds, 3);
+  for (const part of ["keepalived", "fencing", "cost"]) assert.equal(figures.parts.get(part)?.rounds, 3);
 });
