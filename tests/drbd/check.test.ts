@@ -20,7 +20,12 @@ async function check(states: string[], ids = ["mail"]): Promise<string> {
   const requested = requestedPrimitives(inspection, ids);
   const remarks: Diagnostic[] = [
     { code: "certificate-expiry", subject: "mail_service", text: "a certificate expires" },
-    ...diagnoseOutdatedNodes(inspection.cib, requested, [], [...outputs.keys()].map((node) => [node, "files"])),
+    ...diagnoseOutdatedNodes(
+      inspection.cib,
+      requested,
+      [],
+      [...outputs.keys()].map((node) => [node, "files"]),
+    ),
     ...diagnoseReplicas(new Map([["spool", toReplication(inspection, { id: "spool" }, outputs)]])),
   ];
   const explanation = explainResources(inspection, ids, [], [], remarks);
@@ -35,7 +40,10 @@ test("a split brain comes first, also in an outage", async () => {
     `cs:StandAlone ro:Secondary/Unknown ds:UpToDate/DUnknown\n${generationLine(generations.alsoAhead)}\n`,
   ];
   assert.match(await check(states), /^WARNING the replicas of spool have a split brain: .*--discard-my-data/);
-  assert.match(await check(states, ["mail", "off"]), /^CRITICAL the replicas of spool have a split brain.*; off does not run/);
+  assert.match(
+    await check(states, ["mail", "off"]),
+    /^CRITICAL the replicas of spool have a split brain.*; off does not run/,
+  );
 });
 
 test("a cut of the replication is reported as mail on one disk", async () =>

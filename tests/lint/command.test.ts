@@ -13,7 +13,10 @@ describe("pulumi-pacemaker lint", () => {
   test("refuses an unknown rule name before it contacts a node", async () => {
     const { code, err } = await command("lint", "--host", "192.0.2.11", "--ignore", "sticky");
     assert.equal(code, 2);
-    assert.match(err, /^pulumi-pacemaker: --ignore sticky: there is no such lint rule\. The rules are no-fencing, /);
+    assert.match(
+      err,
+      /^pulumi-pacemaker: --ignore sticky: there is no such lint rule\. The rules are nodes-disagree, /,
+    );
   });
 
   test("refuses a longest outage that is not a duration", async () => {

@@ -40,7 +40,10 @@ test("a node whose corosync hangs is not believed, although it is the first host
 
 test("without corosync's word, a node is not believed if its members count it as offline", async () => {
   const hosts = [frozen, ...survivors].map((host) => ({ ...host, corosync: "is forbidden" as const }));
-  assert.match(await check(...hosts), /^2 .* Remove it on n1: .*; n1 takes itself for a member, but n2 counts it as offline/);
+  assert.match(
+    await check(...hosts),
+    /^2 .* Remove it on n1: .*; n1 takes itself for a member, but n2 counts it as offline/,
+  );
 });
 
 test("an address that stays on a node without Pacemaker is critical", async () => {
@@ -60,7 +63,10 @@ test("a Pacemaker that does not answer on an online node is a warning", async ()
 test("in a split, the side with quorum counts, and the other side is not told to drop the address", async () => {
   const alone: FakeHost = { node: "n1", belief: { members: ["n1"], isQuorate: false } };
   assert.match(await check(alone, ...survivors), /^1 .* - the cluster is split: Pacemaker also runs on n1, which n2 /);
-  assert.match(await check({ ...alone, hasAddress: true }, ...survivors), /^2 .* at once, because the cluster is split;/);
+  assert.match(
+    await check({ ...alone, hasAddress: true }, ...survivors),
+    /^2 .* at once, because the cluster is split;/,
+  );
 });
 
 test("if two sides have quorum, nothing is to be restarted or removed", async () => {
@@ -71,7 +77,10 @@ test("if two sides have quorum, nothing is to be restarted or removed", async ()
   });
   for (const hasAddress of [true, false]) {
     const hosts = [sideOf("n1", hasAddress), sideOf("n2", true)];
-    assert.match(await check(...hosts), /^2 PACEMAKER CRITICAL - no side of the cluster is known to have the only quorum/);
+    assert.match(
+      await check(...hosts),
+      /^2 PACEMAKER CRITICAL - no side of the cluster is known to have the only quorum/,
+    );
     assert.doesNotMatch(await runOn(hosts, "explain"), /flush|restart/);
     assert.deepEqual(await lintFindings(hosts, "address-elsewhere"), [["ip", undefined, undefined]]);
   }
@@ -99,6 +108,9 @@ test("the vote of the quorum device is judged on each node", async () => {
     { node: "n1", belief, corosync: { output: first } },
     { node: "n2", belief, corosync: { output: second }, hasAddress: true },
   ];
-  assert.match(await check(...hosts), /^1 .* - the quorum device gives no vote to n2\..*; if n1 fails, n2 would lose quorum/);
+  assert.match(
+    await check(...hosts),
+    /^1 .* - the quorum device gives no vote to n2\..*; if n1 fails, n2 would lose quorum/,
+  );
   assert.deepEqual(await lintFindings(hosts, "no-device-vote"), [["cluster", undefined, undefined]]);
 });

@@ -81,7 +81,8 @@ function execOn({ node, belief, corosync, hasAddress }: FakeHost, nodes: readonl
     const held = hasAddress ? [ip] : [];
     const links = [{ ifname: "eth0", addr_info: held.map((local) => ({ local, prefixlen: 24 })) }];
     if (argv.join(" ").includes("uname -n")) return printed(`${node}.example.org\n${JSON.stringify(links)}`);
-    if (stdin.includes("network.survey")) return printed(JSON.stringify({ report: { [ip]: { interface: "eth0" } }, held }));
+    if (stdin.includes("network.survey"))
+      return printed(JSON.stringify({ report: { [ip]: { interface: "eth0" } }, held }));
     if (!belief) return failed(102);
     const { members, active } = belief;
     // In the simulation of a failure, every member could take the address.

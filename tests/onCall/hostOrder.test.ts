@@ -78,7 +78,10 @@ test("an address is to be removed only if one side has quorum, and never from th
         return;
       }
       const advised = /Remove it on ([^:"]+)/.exec(output)?.[1]!.match(/n\d/g) ?? [];
-      assert.deepEqual(advised.sort(), strays.map(({ node }) => node));
+      assert.deepEqual(
+        advised.sort(),
+        strays.map(({ node }) => node),
+      );
       assert.equal(output.startsWith("2"), strays.length > 0, output);
       if (strays.length > 0) seen["one side and a stray address"]++;
     }),

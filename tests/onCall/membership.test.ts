@@ -6,7 +6,8 @@ import { joinReports, type JointView } from "../../provider/src/model/jointView"
 import { parseStatus } from "../../provider/src/model/status";
 import { statusXml } from "./fakeHosts";
 
-const votes = (local: string, [first, second, device]: readonly string[], flags = "Qdevice") => `Flags: Quorate ${flags}
+const votes = (local: string, [first, second, device]: readonly string[], flags = "Qdevice") =>
+  `Flags: Quorate ${flags}
     Nodeid      Votes    Qdevice Name
          1          1    ${first} n1
          2          1    ${second} n2

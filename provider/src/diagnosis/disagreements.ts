@@ -46,13 +46,19 @@ function diagnoseHost({ source }: JointView, { kind, subject }: Disagreement): D
     case "stale":
       return ofNode(`${subject} takes itself for a member, but ${source.node} counts it as offline`, "corosync");
     case "unresponsive":
-      return ofNode(`Pacemaker does not answer on ${subject}, although ${source.node} counts it as online`, "pacemaker");
+      return ofNode(
+        `Pacemaker does not answer on ${subject}, although ${source.node} counts it as online`,
+        "pacemaker",
+      );
     case "stray":
       return {
         code: "stray-host",
         subject,
         text: `${subject} is among connection.hosts, but runs a cluster of its own, as after a new installation`,
-        remedy: inlineRemedy(["pulumi up --refresh"], (up) => `: if the program has a Cluster, run ${up} to add it again`),
+        remedy: inlineRemedy(
+          ["pulumi up --refresh"],
+          (up) => `: if the program has a Cluster, run ${up} to add it again`,
+        ),
       };
     case "foreign":
       return {

@@ -78,7 +78,7 @@ function diagnoseDevices(inspection: ClusterInspection, node: string): Diagnosti
   const { cib, evidence } = inspection;
   const devices = fencingDevices(cib);
   const levels = levelsOf(cib, evidence.placement, node).map((level) => level.devices);
-  const endsWithWatchdog = levels.length === 0 || levels.at(-1)![0] === watchdogId;
+  const endsWithWatchdog = levels.length === 0 || levels.at(-1)!.join() === watchdogId;
   const hasWatchdog = endsWithWatchdog && hasOwnWatchdog(inspection, node);
   const named = devices.filter((one) => mayFence(one, node)).map(({ id }) => [id]);
   const choices = (levels.length > 0 ? levels : named).filter(([first]) => !(hasWatchdog && first === watchdogId));

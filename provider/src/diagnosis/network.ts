@@ -123,7 +123,11 @@ function diagnoseSite(
   ];
 }
 
-function diagnoseHolders(inspection: ClusterInspection, address: SurveyedAddress, sites: readonly Site[]): Diagnostic[] {
+function diagnoseHolders(
+  inspection: ClusterInspection,
+  address: SurveyedAddress,
+  sites: readonly Site[],
+): Diagnostic[] {
   const { id, ip } = address;
   const activeNodes = stableNodesOf(inspection.status, id);
   const active = sites.find(({ node }) => activeNodes.includes(node));

@@ -57,7 +57,9 @@ export function nodeNameOf(report: HostReport, nodeNames: readonly string[]): st
     node ??
     nodeNames.find((name) => name === corosyncNameOf(report)) ??
     nodeNames.find((name) => name === hostName) ??
-    nodeNames.find((name) => hostName !== undefined && (name === shortName(hostName) || shortName(name) === hostName)) ??
+    nodeNames.find(
+      (name) => hostName !== undefined && (name === shortName(hostName) || shortName(name) === hostName),
+    ) ??
     address
   );
 }

@@ -46,8 +46,9 @@ export interface JointView {
 export function joinReports(reports: readonly HostReport[]): JointView | undefined {
   const sorted = reports.toSorted((a, b) => compare(a.node ?? "", b.node ?? "") || compare(a.address, b.address));
   const { own, outsiders, isAmbiguous } = separateClusters(sorted.filter(isNodeReport));
-  const live = own.filter((report) => claimsQuorum(report) && !own.some((witness) => disowns(witness, report)));
-  const [source] = (live.length > 0 ? live : own).toSorted(byCredibility);
+  const undisputed = own.filter((report) => !own.some((witness) => disowns(witness, report)));
+  const live = undisputed.filter(claimsQuorum);
+  const [source] = [live, undisputed, own].flatMap((candidates) => candidates.toSorted(byCredibility));
   if (!source) return undefined;
   const nodeNames = source.status.nodes.map(({ name }) => name);
   const hosts = new Map(
@@ -123,8 +124,7 @@ function byCredibility(a: NodeReport, b: NodeReport): number {
 
 function findDisagreement(source: NodeReport, node: string, report: HostReport): Disagreement["kind"] | undefined {
   if (report.isCorosyncHung) return "frozen";
-  if (!isNodeReport(report))
-    return report.isPacemakerDown && countsAsMember(source, node) ? "unresponsive" : undefined;
+  if (!isNodeReport(report)) return report.isPacemakerDown && countsAsMember(source, node) ? "unresponsive" : undefined;
   // A node that is joining or leaving makes no claim.
   if (!countsAsMember(report, node)) return undefined;
   const isGone = ({ status }: NodeReport, wanted: string): boolean =>

@@ -92,7 +92,12 @@ async function askAllHosts(session: NodeClient): Promise<HostAnswer[]> {
 }
 
 /** Each question may fail alone, so that a daemon that hangs does not hide the host's addresses. */
-async function askHost(session: NodeClient, address: string, inTime: InTime, onStatus: () => void): Promise<HostAnswer> {
+async function askHost(
+  session: NodeClient,
+  address: string,
+  inTime: InTime,
+  onStatus: () => void,
+): Promise<HostAnswer> {
   let host: Host;
   try {
     host = await inTime(session.nodes.open(session.connection, address));

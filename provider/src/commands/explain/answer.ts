@@ -169,7 +169,9 @@ export function explainResources(
   ];
   const result = {
     answers: tested,
-    remarks: uniqueDiagnostics(withSafeAdvice(inspection, remarks), findingKey).filter((remark) => !causeKeys.has(findingKey(remark))),
+    remarks: uniqueDiagnostics(withSafeAdvice(inspection, remarks), findingKey).filter(
+      (remark) => !causeKeys.has(findingKey(remark)),
+    ),
     smtp,
     standbys,
     healthChecks,
@@ -342,7 +344,10 @@ export function explainResource(inspection: ClusterInspection, id: string, isReq
             node,
             why: withSafeAdvice(inspection, why).map((cause) =>
               cause.code === "unknown-reason"
-                ? (withSafeAdvice(inspection, primitives.flatMap((one) => diagnoseNotInstalled(inspection, one, [node]) ?? []))[0] ?? cause)
+                ? (withSafeAdvice(
+                    inspection,
+                    primitives.flatMap((one) => diagnoseNotInstalled(inspection, one, [node]) ?? []),
+                  )[0] ?? cause)
                 : cause,
             ),
           })),
@@ -356,7 +361,10 @@ export function explainResource(inspection: ClusterInspection, id: string, isReq
   return {
     ...common,
     causes: withSafeAdvice(inspection, causes),
-    evidence: [...withSafeAdvice(inspection, observations).map(formatDiagnostic), ...describeRecentEvents(inspection, wrong)],
+    evidence: [
+      ...withSafeAdvice(inspection, observations).map(formatDiagnostic),
+      ...describeRecentEvents(inspection, wrong),
+    ],
     elsewhere: [],
   };
 }

@@ -155,22 +155,35 @@ async function collectExplanation(
     (await comparison)?.declared ?? readDeclaredDifferences(stack, session);
   const probing = probeSmtp(session, inspection, targets);
   const counting = readServiceQueues(session, inspection, (id) => requested.has(id));
-  const [smtp, unconnected, standbys, queues, unmanaged, deliveries, replication, membership, network, revisions, refusedUnits, differing, compared] =
-    await Promise.all([
-      probing,
-      probing.then((probes) => connectFromHere(session, connect ? probes : [])),
-      probeStandbys(session, inspection, targets),
-      counting,
-      counting.then((found) => findUnmanagedServices(session, inspection, found)),
-      counting.then((found) => readDeliveries(session, found)),
-      counting.then((found) => readSpoolReplicas(session, inspection, found)),
-      inspectMembership(session, inspection.view),
-      surveyNetwork(session, inspection, (id) => requested.has(id)),
-      readFileRevisions(session, inspection),
-      findRefusedUnits(session, inspection, requested),
-      compareWithActiveNodes(session, inspection, requested, readDeclared),
-      comparison,
-    ]);
+  const [
+    smtp,
+    unconnected,
+    standbys,
+    queues,
+    unmanaged,
+    deliveries,
+    replication,
+    membership,
+    network,
+    revisions,
+    refusedUnits,
+    differing,
+    compared,
+  ] = await Promise.all([
+    probing,
+    probing.then((probes) => connectFromHere(session, connect ? probes : [])),
+    probeStandbys(session, inspection, targets),
+    counting,
+    counting.then((found) => findUnmanagedServices(session, inspection, found)),
+    counting.then((found) => readDeliveries(session, found)),
+    counting.then((found) => readSpoolReplicas(session, inspection, found)),
+    inspectMembership(session, inspection.view),
+    surveyNetwork(session, inspection, (id) => requested.has(id)),
+    readFileRevisions(session, inspection),
+    findRefusedUnits(session, inspection, requested),
+    compareWithActiveNodes(session, inspection, requested, readDeclared),
+    comparison,
+  ]);
   // A refresh records a split brain as drift of both nodes, but no update can end it.
   const diverged = [...replication.values()].filter(hasSplitBrain).map(({ name }) => name);
   const missingFiles = compared?.missingFiles?.filter(([, resource]) => !diverged.includes(resource));

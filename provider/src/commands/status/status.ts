@@ -76,7 +76,10 @@ export function buildStatusReport(
   const { evidence, status, from } = inspection;
   const { simulated, now } = evidence;
   const { answers, remarks, healthChecks } = explainResources(inspection, [], smtp, unmanaged, nodeRemarks, standbys);
-  const nodes = simulated.nodes.map(({ name }) => ({ name, idle: withSafeAdvice(inspection, diagnoseIdleNode(evidence, name)) }));
+  const nodes = simulated.nodes.map(({ name }) => ({
+    name,
+    idle: withSafeAdvice(inspection, diagnoseIdleNode(evidence, name)),
+  }));
   const nodeKeys = new Set(nodes.flatMap((node) => node.idle.map(findingKey)));
   const report: StatusReport = {
     at: now,

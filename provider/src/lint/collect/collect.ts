@@ -55,7 +55,9 @@ const inspectionTimeoutSeconds = 45;
 export async function collectLintEvidence(
   session: ClusterReader,
 ): Promise<{ evidence: LintEvidence; unseen: readonly UninspectedNode[] }> {
-  const { view } = await readJointView(session);
+  const { view, clusterNode: source } = await readJointView(session);
+  // This throws. The search for another node with quorum could find one whose status is out of date.
+  if (!view.source.status.quorate && view.disagreements.length > 0) await readStatus(source);
   const { clusterNode, status, fullXml: whole } = await observe(session);
   const quorum = await readQuorum(clusterNode, view);
   const clusterEvidence = parseToolOutput(clusterNode, "cibadmin", whole, (text) =>

@@ -226,7 +226,10 @@ function indexUnits({ units }: NodeSnapshot): Lookup<UnitSnapshot> {
 
 /** Includes the hosts that could not be inspected but have told their addresses, such as one without Pacemaker. */
 function addressesByHost({ view, nodes }: LintEvidence): Map<string, readonly NodeAddress[]> {
-  return new Map([...(view?.addressesByNode ?? []), ...[...nodes].map(([node, { addresses }]) => [node, addresses] as const)]);
+  return new Map([
+    ...(view?.addressesByNode ?? []),
+    ...[...nodes].map(([node, { addresses }]) => [node, addresses] as const),
+  ]);
 }
 
 function indexAddresses(addresses: readonly NodeAddress[]): Lookup<NodeAddress> {
