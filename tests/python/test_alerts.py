@@ -49,7 +49,8 @@ def test_a_cluster_without_any_fencing_has_an_alert_of_its_own():
 @pytest.mark.parametrize("device, is_reported", [("/dev/drbd7788", True), ("/dev/drbd778", False), ("/dev/vdb", False)])
 def test_only_the_spool_of_the_stack_counts_as_being_on_one_disk(monkeypatch, device, is_reported):
     options = f"<instance_attributes>{pairs({'device': device})}</instance_attributes>"
-    cib = cib_with(f'<group id="g"><primitive id="spool" type="Filesystem">{options}</primitive><primitive id="mx"/></group>')
+    spool = f'<primitive id="spool" type="Filesystem">{options}</primitive>'
+    cib = cib_with(f'<group id="g">{spool}<primitive id="mx"/></group>')
     devices = "7788: cs:WFConnection ro:Primary/Unknown ds:UpToDate/Outdated C r-----"
     monkeypatch.setattr(replicas, "read_text", {"/proc/drbd": devices}.get)
     assert replicas.is_on_one_disk(cib, "mx") == is_reported

@@ -1,4 +1,4 @@
-"""Tells whether a spool on DRBD has its mail on one disk only. `hasOneCopy` in model/drbd/state.ts has the same rule."""
+"""Tells whether a spool on DRBD has its mail on one disk. `hasOneCopy` in model/drbd/state.ts has the same rule."""
 
 import os
 import re

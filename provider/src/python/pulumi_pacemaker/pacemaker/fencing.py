@@ -25,7 +25,8 @@ def names(device: Element, node: str) -> bool:
     named = re.findall(r"[^\s,;]+", options.get("pcmk_host_list", ""))
     named += re.findall(r"([^\s;:=]+)[:=]", options.get("pcmk_host_map", ""))
     is_static = options.get("pcmk_host_check", "static-list") == "static-list"
-    return not (named and is_static) or node.lower() in map(str.lower, named)
+    has_list = "pcmk_host_list" in options or "pcmk_host_map" in options
+    return not (has_list and is_static) or node.lower() in map(str.lower, named)
 
 
 def levels_of(cib: Element, node: str) -> List[List[str]]:
