@@ -92,7 +92,9 @@ async function drill(t: test.TestContext, fencing: Fencing): Promise<string> {
         return ok(`<r><revised_cluster_status>${addressOn("node-02")}</revised_cluster_status></r>`);
       if (line.includes("quorumtool"))
         return ok(`Total votes: 3\nQuorum: 2\n${names.map((name, id) => ` ${id + 1}   1 ${name}\n`).join("")}`);
-      return line.includes("boot_id") || line.includes("uname -n") || stdin.includes("corosync-cmapctl") ? ok("1") : undefined;
+      return line.includes("boot_id") || line.includes("uname -n") || stdin.includes("corosync-cmapctl")
+        ? ok("1")
+        : undefined;
     };
   const server = createServer((socket) => socket.on("error", () => undefined).end("220 ready\r\n"));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));

@@ -24,7 +24,11 @@ test("if a fencing resets both nodes, the report begins with the fact that mail 
   const folder = mkdtempSync(join(tmpdir(), "drill-"));
   t.after(() => rmSync(folder, { recursive: true }));
   const { code, stdout, stderr } = await pair.drill(...fenceFirst, "--svg", join(folder, "drill.svg"));
-  assert.match(stdout, /^MAIL IS DOWN: 127.0.0.1:\d+ has not answered for the last .*\nfence: .* is not proven/, stderr);
+  assert.match(
+    stdout,
+    /^MAIL IS DOWN: 127.0.0.1:\d+ has not answered for the last .*\nfence: .* is not proven/,
+    stderr,
+  );
   assert.match(readFileSync(join(folder, "drill.svg"), "utf8"), />MAIL IS DOWN\. fence: /);
   assert.equal(code, 1);
 });

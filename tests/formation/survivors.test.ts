@@ -18,6 +18,13 @@ const failureOf = (request: ClusterRequest) =>
 function withDevice(count: number) {
   const formed = formedCluster(count, (conf) => conf.withDevice({ address: "192.0.2.15", algorithm: "ffsplit" }));
   for (const machine of formed.machines.slice(0, count)) machine.hasDeviceVote = true;
+  // The cluster has no resources that would have to move.
+  const stdout = "<r><cluster_status/><actions/><revised_cluster_status><resources/></revised_cluster_status></r>";
+  for (const node of formed.cluster.nodes) {
+    const answer = node.answer!;
+    node.answer = (argv, options) =>
+      argv[0]!.endsWith("crm_simulate") ? { code: 0, stdout, stderr: "" } : answer(argv, options);
+  }
   const quorumDevice = { connection: formed.on(5), algorithm: "ffsplit" };
   const keeping = (...numbers: number[]) => formed.declaring({ quorumDevice, connection: formed.on(...numbers) });
   const changes = () => formed.actions.map(({ action }) => action).filter((one) => /^(begin|destroy|stop)/.test(one));
@@ -92,7 +99,7 @@ describe("a vote that is lost after the preview", () => {
 
   test("stops a restart before a daemon stops", async () => {
     const { machines, declaring, quorumDevice, changes, onAction } = withDevice(2);
-    onAction("node-01", "keys", () => (machines[1]!.hasDeviceVote = false));
+    onAction("node-02", "keys", () => (machines[1]!.hasDeviceVote = false));
     assert.match(
       await failureOf(declaring({ quorumDevice, quorum: { wait_for_all: true } })),
       /restarting corosync is refused, because node-02 would lose quorum: quorum needs 3 votes, and only 2/,

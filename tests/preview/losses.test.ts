@@ -49,10 +49,13 @@ suite("simulated node losses", () => {
       ["two", true],
       ["one,two", false],
     ]);
-    await assert.rejects(tried(() => "Cannot initialize the service\n"), {
-      kind: "cluster",
-      message: /votes could not be read from .* on \S+, so .*grant that user any missing permissions/,
-    });
+    await assert.rejects(
+      tried(() => "Cannot initialize the service\n"),
+      {
+        kind: "cluster",
+        message: /votes could not be read from .* on \S+, so .*grant that user any missing permissions/,
+      },
+    );
   });
 
   test("use the votes that the survivor counts", async () => {

@@ -1,7 +1,14 @@
 /** Draws a drill as an SVG timeline: when the client was served, and the phases of the failover. */
 import { svgRect, svgDocument, truncateToWidth, svgText } from "../format/svg";
 import { findServedIntervals, type ClientProbe } from "./outage";
-import { describeFailover, downHeading, formatSeconds, outageDurationMs, totalOutageMs, type DrillReport } from "./report";
+import {
+  describeFailover,
+  downHeading,
+  formatSeconds,
+  outageDurationMs,
+  totalOutageMs,
+  type DrillReport,
+} from "./report";
 
 const width = 900;
 const leftMargin = 90;

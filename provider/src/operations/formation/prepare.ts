@@ -173,7 +173,8 @@ async function planExisting(
   const first = steps.find(affectsQuorum);
   // After an interrupted reload, corosync may count by the former file until this run has finished that reload.
   const isReloadPending = [...members.values()].some(({ facts }) => facts.pending === "reload");
-  if (first && !isReloadPending) await assertSurvivorsKeepQuorum({ survey, members, running: runningNodeNames(members) }, first);
+  if (first && !isReloadPending)
+    await assertSurvivorsKeepQuorum({ survey, members, running: runningNodeNames(members) }, first);
   if (steps.some(restartsCorosync)) assertRestartable(spec.clusterName, observation);
   warnOfMissingFencing(survey, observation, steps);
   await checkLeavingNodes(survey, session, observation, steps);
