@@ -28,14 +28,15 @@ function withDevice(count: number) {
   const quorumDevice = { connection: formed.on(5), algorithm: "ffsplit" };
   const keeping = (...numbers: number[]) => formed.declaring({ quorumDevice, connection: formed.on(...numbers) });
   const changes = () => formed.actions.map(({ action }) => action).filter((one) => /^(begin|destroy|stop)/.test(one));
-  /** Calls `event` when the node gets this action of node.sh. */
-  function onAction(name: string, action: string, event: () => void): void {
-    const node = formed.cluster.node(name);
-    const answer = node.answer!;
-    node.answer = (argv, options) => {
-      if (argv.slice(4).join(" ") === action) event();
-      return answer(argv, options);
-    };
+  /** Calls `event` when a node gets this action of node.sh. */
+  function onAction(action: string, event: () => void): void {
+    for (const node of formed.cluster.nodes) {
+      const answer = node.answer!;
+      node.answer = (argv, options) => {
+        if (argv.slice(4).join(" ") === action) event();
+        return answer(argv, options);
+      };
+    }
   }
   return { ...formed, quorumDevice, keeping, changes, onAction };
 }
@@ -85,21 +86,21 @@ describe("the preview", () => {
 describe("a vote that is lost after the preview", () => {
   test("stops a removal before it begins", async () => {
     const { machines, keeping, changes, onAction } = withDevice(2);
-    onAction("node-02", "keys", () => (machines[1]!.hasDeviceVote = false));
+    onAction("keys", () => (machines[1]!.hasDeviceVote = false));
     assert.match(await failureOf(keeping(2)), /removing node-01 is refused, because node-02 would lose quorum/);
     assert.deepEqual(changes(), []);
   });
 
   test("keeps a node whose resources have moved, and ends its standby", async () => {
     const { machines, keeping, changes, onAction } = withDevice(2);
-    onAction("node-01", "begin leave", () => (machines[1]!.hasDeviceVote = false));
+    onAction("begin leave", () => (machines[1]!.hasDeviceVote = false));
     assert.match(await failureOf(keeping(2)), /removing node-01 is refused, because node-02 would lose quorum/);
     assert.deepEqual([changes(), machines[0]!.pending], [["begin leave"], undefined]);
   });
 
   test("stops a restart before a daemon stops", async () => {
     const { machines, declaring, quorumDevice, changes, onAction } = withDevice(2);
-    onAction("node-02", "keys", () => (machines[1]!.hasDeviceVote = false));
+    onAction("keys", () => (machines[1]!.hasDeviceVote = false));
     assert.match(
       await failureOf(declaring({ quorumDevice, quorum: { wait_for_all: true } })),
       /restarting corosync is refused, because node-02 would lose quorum: quorum needs 3 votes, and only 2/,
@@ -110,7 +111,7 @@ describe("a vote that is lost after the preview", () => {
 
 test("after a restart, Pacemaker starts only when every node has quorum", async () => {
   const { machines, declaring, quorumDevice, actions, onAction } = withDevice(2);
-  onAction("node-02", "start corosync", () => (machines[1]!.showsVotes = false));
+  onAction("start corosync", () => (machines[1]!.showsVotes = false));
   assert.match(
     await failureOf(declaring({ quorumDevice, quorum: { wait_for_all: true } })),
     /192.0.2.12 sees 0 of 2 nodes, without quorum/,
