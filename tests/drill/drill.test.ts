@@ -115,6 +115,14 @@ test("every gap from the fault on counts, also one that has not ended", () => {
   });
 });
 
+test("a short time without an answer is a gap if a request was dropped in it, and not if the server was busy", () => {
+  const times = { faultAt: 0, revertedAt: 2000 };
+  const seen = [100, 500, 900, 1200].map((at) => probe(at));
+  assert.deepEqual(findOutages(seen, times).gaps, []);
+  const repeated = { began: 180, ended: 1190, ok: true };
+  assert.deepEqual(findOutages([...seen, repeated], times).gaps, [{ from: 100, to: 500 }]);
+});
+
 const outage = { from: 1795713115500, to: 1795713120900 };
 
 const report: DrillReport = {

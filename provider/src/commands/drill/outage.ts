@@ -16,12 +16,15 @@ export interface Outage {
   readonly to: number;
 }
 
-/** A time without an answer is an outage from this length on, even if no attempt has failed in it. */
-const minSilenceMs = 250;
+/** A time without an answer is an outage from this length on. A request that was dropped is repeated after it. */
+const longSilenceMs = 1000;
+
+/** A shorter one counts from this length on if it has delayed an attempt that much. Otherwise the server was only busy. */
+const shortSilenceMs = 250;
 
 /** What the client has seen from the fault to the end of the drill. */
 export interface ClientOutages {
-  /** Every time in which an attempt failed, or no answer came for `minSilenceMs`, in their order. */
+  /** Every time between two answers that was long, or in which an attempt failed or was dropped, in their order. */
   readonly gaps: readonly Outage[];
   /** The longest time between two answers. */
   readonly outage?: Outage | undefined;
@@ -48,21 +51,35 @@ export function findOutages(
     .slice(1)
     .map((to, index) => ({ from: times[index]!, to }))
     .filter(({ to }) => to >= faultAt);
-  const failures = probes
-    .filter(({ ok }) => !ok)
-    .map(({ began }) => began)
-    .sort((a, b) => a - b);
-  let next = 0;
-  const gaps = silences.filter(({ from, to }) => {
-    while ((failures[next] ?? Infinity) < from) next += 1;
-    return to - from >= minSilenceMs || (failures[next] ?? Infinity) < to;
-  });
+  const withFailure = whereAttemptsBegan(
+    silences,
+    probes.filter(({ ok }) => !ok),
+  );
+  const withDelay = whereAttemptsBegan(
+    silences,
+    probes.filter(({ began, ended }) => ended - began >= longSilenceMs),
+  );
+  const gaps = silences.filter(
+    (one) => withFailure.has(one) || one.to - one.from >= (withDelay.has(one) ? shortSilenceMs : longSilenceMs),
+  );
   return {
     gaps,
     outage: longestOf(silences),
     failoverOutage: longestOf(silences.filter(({ from }) => from <= revertedAt)),
     onReturn: longestOf(silences.filter(({ from }) => from > revertedAt)),
   };
+}
+
+/** Returns those of the consecutive times in which one of the attempts began. */
+function whereAttemptsBegan(silences: readonly Outage[], attempts: readonly ClientProbe[]): Set<Outage> {
+  const beginnings = attempts.map(({ began }) => began).sort((a, b) => a - b);
+  let next = 0;
+  return new Set(
+    silences.filter(({ from, to }) => {
+      while ((beginnings[next] ?? Infinity) < from) next += 1;
+      return (beginnings[next] ?? Infinity) < to;
+    }),
+  );
 }
 
 const longestOf = (outages: readonly Outage[]): Outage | undefined =>
