@@ -23,7 +23,10 @@ export async function prepareChecks(lab: Lab, nodeModules: string, cleanUp: (() 
   succeeded(await project.up());
   const connection = [
     ...lab.hosts.flatMap((host) => ["--host", host]),
-    ...["--identity", lab.privateKeyPath, "--known-hosts", lab.knownHostsPath],
+    "--identity",
+    lab.privateKeyPath,
+    "--known-hosts",
+    lab.knownHostsPath,
   ];
   const measure: Measure = async (name, modules) => {
     const command = [process.execPath, join(modules, "pulumi-pacemaker/dist/commands/main.js"), "explain", "--check"];

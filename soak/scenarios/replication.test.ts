@@ -124,10 +124,10 @@ describe(`a replicated spool (${suite})`, () => {
       );
       await heal();
       assert.match(await ask("explain"), /have a split brain/);
+      assert.match(await ask("explain", "--check"), /^1: [^;]*split brain/);
       const { output } = failedWith(await repair(), "have a split brain");
       const [, discard, connect] = /run "([^"]+)" there, and then "([^"]+)"/.exec(output)!;
-      // The disconnect fails on a node that has already dropped the connection, and a user's shell goes on.
-      await query(lab, passive, `set +e; ${discard}`);
+      await query(lab, passive, discard!);
       await query(lab, active, connect!);
     },
   );
