@@ -117,6 +117,8 @@ describe(`a replicated spool (${suite})`, () => {
       const heal = await cutReplication(lab);
       await waitForState(active, "ds:UpToDate/Outdated");
       await send();
+      // The passive node writes nothing, so it notices the cut later.
+      await waitForState(passive, "cs:WFConnection");
       await query(
         lab,
         passive,

@@ -26,14 +26,21 @@ test("a program that fails in time is not reported as timed out", async () => {
 
 test("a long command reports its elapsed time and its last line of output", async () => {
   const logged: string[] = [];
+  let onLogged = () => {};
   await withProgress(
     "apt-get update",
-    (line) => logged.push(line),
-    (onLine) => run(["sh", "-c", "echo Get:1; echo 'Get:2 bookworm'; sleep 1"], { onLine }),
+    (line) => {
+      logged.push(line);
+      onLogged();
+    },
+    async (onLine) => {
+      await run(["sh", "-c", "echo Get:1; echo 'Get:2 bookworm'"], { onLine });
+      await new Promise<void>((resolve) => (onLogged = resolve));
+    },
     300,
   );
   const before = logged.length;
-  assert.match(logged[0] ?? "", /^ {2}apt-get update: \d s, Get:2 bookworm$/);
+  assert.match(logged.at(-1) ?? "", /^ {2}apt-get update: \d+ s, Get:2 bookworm$/);
   await new Promise((resolve) => setTimeout(resolve, 400));
   assert.equal(logged.length, before);
 });
