@@ -22,7 +22,7 @@ import { labDir } from "../lab/paths";
 
 const labName = "demo";
 
-const cleanUp = `Remove every trace of the demo:  npm run demo -- --down`;
+const cleanUp = `Remove the cluster of the demo:  npm run demo -- --down`;
 
 async function tour(wanted: Suite | undefined, stage: Stage): Promise<void> {
   const interrupt = new AbortController();
@@ -127,7 +127,7 @@ function summary(figures: readonly [string, string][], node: string): void {
       `Move the address:          npm run demo -- pulumi config set ip 192.0.2.26`,
       `  see what that would do:  npm run demo -- pulumi preview --diff`,
       `Undo it, in order:         npm run demo -- pulumi destroy --yes`,
-      `Remove every trace:        npm run demo -- --down`,
+      `Remove the cluster:        npm run demo -- --down`,
     ].join("\n"),
   );
 }

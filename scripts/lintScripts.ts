@@ -1,4 +1,4 @@
-/** Checks the Python and shell files with ruff, mypy and shellcheck: npm run lint:scripts */
+/** Checks the Python and shell files with ruff, mypy and shellcheck, and the workflows with actionlint: npm run lint:scripts */
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -7,7 +7,7 @@ import { ensureConda, type CondaEnvironment } from "../harness/tools/conda";
 
 const linters: CondaEnvironment = {
   name: "the set of Python and shell linters",
-  packages: ["ruff=0.16.9", "mypy=2.3.0", "shellcheck=0.11.0"],
+  packages: ["ruff=0.16.9", "mypy=2.3.0", "shellcheck=0.11.0", "actionlint=1.7.12"],
 };
 
 /** These files are older than the checks. Do not add to the list. */
@@ -87,6 +87,7 @@ async function main(): Promise<void> {
       python.filter((file) => groupOf(file) === group),
     );
   run("shellcheck", [], filesMatching("*.sh"));
+  run("actionlint", [`-shellcheck=${join(bin, "shellcheck")}`], filesMatching(".github/workflows/*.yml"));
 }
 
 main().catch((error: unknown) => {

@@ -1,9 +1,12 @@
-// npm test -- [--lanes N] [--suite NAME] [fast | cluster | PART_OF_A_PATH...]
+// npm test -- [--lanes N] [--suite NAME] [rest | fast | cluster | PART_OF_A_PATH...]
 // npm run test:all -- [--lanes N] [--suite NAME] [--restart] [fast | cluster | PART_OF_A_PATH...]
 import { parseArgs } from "node:util";
 import { suites } from "../lab";
+import { oneSuite } from "../harness/cluster/suites";
 import { cacheRoot, REPO } from "../harness/places";
+import { announce, findInstalls } from "../harness/runner/announcement";
 import { prepareCluster, withLanes } from "../harness/runner/cluster";
+import { findSkips, thisMachine } from "../harness/runner/needs";
 import { cleanCommit, hasPassed, Progress } from "../harness/runner/progress";
 import { runFiles, type FileResult } from "../harness/runner/run";
 import { findTests, isUnitTest, select, UNIT_SUITE } from "../harness/runner/select";
@@ -45,9 +48,12 @@ async function main(): Promise<number> {
   process.chdir(REPO);
   process.env.PACEMAKER_EVERY_SUITE = all ? "1" : "0";
   process.env.PACEMAKER_TEST_SUITE = suite ?? "";
-  const selection = select(findTests(REPO), positionals, all);
+  const tests = findTests(REPO);
+  const selection = select(tests, positionals, all);
+  const isFirstVisit = !all && positionals.length === 0;
+  const isBrief = isFirstVisit || positionals.includes("rest");
   // The unit tests have one result together. `test:all` keeps that result, so it runs all of them or none.
-  process.env.PACEMAKER_UNIT_FILES = (all ? findTests(REPO) : selection.fast).filter(isUnitTest).join("\n");
+  process.env.PACEMAKER_UNIT_FILES = (all ? tests : selection.fast).filter(isUnitTest).join("\n");
   const unit = selection.fast.some(isUnitTest) ? [UNIT_SUITE] : [];
   const system = selection.fast.filter((file) => !isUnitTest(file));
   const files = [...unit, ...system, ...selection.cluster];
@@ -55,20 +61,30 @@ async function main(): Promise<number> {
   const progress = all ? openProgress(restart, suite) : undefined;
   const results = (progress?.history() ?? []).filter(({ file }) => files.includes(file));
   const isPending = (file: string): boolean => !results.some((result) => result.file === file && hasPassed(result));
-  const fast = [...unit, ...system].filter(isPending);
-  const cluster = selection.cluster.filter(isPending);
-  console.log(`Running ${fast.length + cluster.length} of ${files.length} selected test files.`);
+  const machine = thisMachine();
+  const skips = findSkips(REPO, selection, machine);
+  const willRun = (file: string): boolean => isPending(file) && !skips.has(file);
+  const fast = [...unit, ...system].filter(willRun);
+  const cluster = selection.cluster.filter(willRun);
+  const labSuites = isFirstVisit ? [oneSuite("bookworm")] : suites;
+  const tiers = {
+    unit: unit.some(willRun) ? selection.fast.filter(isUnitTest) : [],
+    system: system.filter(willRun),
+    cluster,
+  };
+  const unselected = isFirstVisit ? tests.length - selection.fast.length - selection.cluster.length : 0;
+  console.log(announce({ ...tiers, installs: findInstalls(tiers, labSuites, machine), skips, unselected }).join("\n"));
   const onResult = (result: FileResult): void => {
     results.push(result);
     if (progress?.record(result) === false) console.log(`The working tree has changed: ${result.file} is not kept.`);
   };
 
   // Both preparations may run apt-get, so they do not overlap. The cluster's builds overlap with the fast tests.
-  if (system.some(isPending)) await ensureSshd(console.log);
-  const prepared = cluster.length > 0 ? prepareCluster(cluster, console.log) : [];
+  if (system.some(willRun)) await ensureSshd(console.log);
+  const prepared = cluster.length > 0 ? prepareCluster(cluster, labSuites, console.log) : [];
   const signal = abortOnSignals();
   const run = (group: readonly string[], defaultLanes: number, timeout: number): Promise<void> =>
-    runFiles(group, { concurrency: Number(lanes ?? defaultLanes), timeout, signal, onResult });
+    runFiles(group, { concurrency: Number(lanes ?? defaultLanes), timeout, signal, onResult, isBrief });
   await run(fast, 2, FAST_TIMEOUT);
 
   let labsLeft: string[] = [];
@@ -79,7 +95,7 @@ async function main(): Promise<number> {
     labsLeft = await withLanes(console.log, () => run(cluster, all ? 3 : 2, CLUSTER_TIMEOUT));
 
   const ci = isCI(process.env);
-  const { lines, code } = summarize({ files, results, labsLeft, ci });
+  const { lines, code } = summarize({ files, results, labsLeft, ci, isBrief });
   console.log(`\nThis run took ${Math.round(process.uptime())} s.\n`);
   console.log(lines.join("\n"));
   if (signal.aborted) return 130;

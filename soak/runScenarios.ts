@@ -2,6 +2,7 @@
 import { parseArgs } from "node:util";
 import { suites } from "../lab";
 import { REPO } from "../harness/places";
+import { suites } from "../lab";
 import { prepareCluster, withLanes } from "../harness/runner/cluster";
 import { runFiles, type FileResult } from "../harness/runner/run";
 import { findTests, filesNamedBy } from "../harness/runner/select";
@@ -29,7 +30,7 @@ export async function runScenarios(args: readonly string[]): Promise<number> {
   process.chdir(REPO);
   process.env.PACEMAKER_EVERY_SUITE = "1";
   process.env.PACEMAKER_TEST_SUITE = suite ?? "";
-  const obstacles = await prepareCluster(files, console.log);
+  const obstacles = await prepareCluster(files, suites, console.log);
   if (obstacles.length > 0) throw new Error(`The scenarios cannot run: ${obstacles.join("; ")}`);
 
   const results: FileResult[] = [];

@@ -2,13 +2,13 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { labDown, labNames, labObstacles, prepareLabs, suites, type Log } from "../../lab";
+import { labDown, labNames, labObstacles, prepareLabs, type Log, type Suite } from "../../lab";
 import { ensurePulumi } from "../pulumiCli";
 import { ensureLanguages } from "../pulumiCli/languages";
 import { isLaneLab } from "./lanes";
 
 /** Installs or builds what is missing. Returns the reasons why the files cannot run on this machine, if any. */
-export async function prepareCluster(files: readonly string[], log: Log): Promise<string[]> {
+export async function prepareCluster(files: readonly string[], suites: readonly Suite[], log: Log): Promise<string[]> {
   const obstacles = labObstacles();
   if (obstacles.length > 0) return obstacles;
   const prepareCli = async (): Promise<void> => {

@@ -1,4 +1,4 @@
-/** Runs test files with Node's test runner and its `spec` reporter, and counts the results of each file. */
+/** Runs test files with Node's test runner, and counts the results of each file. */
 import { setMaxListeners } from "node:events";
 import { join } from "node:path";
 import { Readable } from "node:stream";
@@ -6,6 +6,7 @@ import { pipeline } from "node:stream/promises";
 import { run } from "node:test";
 import { spec, type TestEvent } from "node:test/reporters";
 import { pathToFileURL } from "node:url";
+import { BriefReport } from "./briefReport";
 import type { Tally } from "./tally";
 
 export interface FileResult extends Tally {
@@ -20,11 +21,13 @@ export interface RunOptions {
   /** Ends the run. Files that have not finished by then have no result. */
   signal: AbortSignal;
   onResult: (result: FileResult) => void;
+  /** Prints a line for each file instead of one for each test. */
+  isBrief?: boolean;
 }
 
 export async function runFiles(
   files: readonly string[],
-  { concurrency, timeout, signal, onResult }: RunOptions,
+  { concurrency, timeout, signal, onResult, isBrief = false }: RunOptions,
 ): Promise<void> {
   if (files.length === 0 || signal.aborted) return;
   // Node 20 has no options for the arguments and the environment of the test processes: they inherit ours.
@@ -35,9 +38,21 @@ export async function runFiles(
   // Node adds a listener for each file, and would report more than ten as a leak.
   setMaxListeners(0, signal);
   const options = { files, concurrency, timeout, signal, execArgv: [preload] };
-  await pipeline(Readable.from(counting(run(options), files, signal, onResult)), new spec(), process.stdout, {
-    end: false,
+  const brief = isBrief ? new BriefReport(console.log) : undefined;
+  const events = counting(run(options), files, signal, (result) => {
+    brief?.onResult(result);
+    onResult(result);
   });
+  if (brief) for await (const { event, file } of events) brief.onEvent(event, file);
+  else {
+    const plain = Readable.from(events).map(({ event }: FileEvent) => event);
+    await pipeline(plain, new spec(), process.stdout, { end: false });
+  }
+}
+
+interface FileEvent {
+  readonly event: TestEvent;
+  readonly file: string | undefined;
 }
 
 /**
@@ -49,7 +64,7 @@ async function* counting(
   files: readonly string[],
   signal: AbortSignal,
   onResult: (result: FileResult) => void,
-): AsyncGenerator<TestEvent> {
+): AsyncGenerator<FileEvent> {
   const results = new Map<string, FileResult>(
     files.map((file) => [file, { file, passed: 0, failed: 0, skipped: 0, seconds: 0 }]),
   );
@@ -76,7 +91,7 @@ async function* counting(
       if (current && outcome) current[outcome]++;
     }
     // After an interruption Node would list every remaining file as a failure.
-    if (!signal.aborted) yield event;
+    if (!signal.aborted) yield { event, file: current?.file };
   }
   turnTo(undefined);
 }

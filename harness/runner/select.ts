@@ -3,14 +3,15 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * The cluster tests of `npm test`, chosen so that a break in anything important shows.
+ * The cluster tests of `.ci/run`, chosen so that a break in anything important shows.
  * They start in this order, so the long ones come first.
  */
 export const STANDARD_CLUSTER_TESTS: readonly string[] = [
   "everyType", // each resource type is created, updated, refreshed and deleted; a replacement
   "life/golden", // an upgrade from each stored state
   "package", // the installs from a git URL and from the tarball
-  "smtp-stack", // the main job with a failover, on Debian 12 and 13
+  "smtp-stack", // the main job with a failover, on Debian 12
+  "smtp-stack-trixie", // the same on Debian 13
   "postfix/delivery", // a planned move under load, mail on a passive node, and the health check with a hung Postfix
   "text/fidelity", // free text arrives as it is written, on Debian 12 and 13
   "config/constraintChanges", // constraints are replaced and deleted without a forbidden start
@@ -20,6 +21,24 @@ export const STANDARD_CLUSTER_TESTS: readonly string[] = [
   "life/engine", // a killed run
   "transaction/writers", // concurrent writers
 ].map((name) => `tests/cluster/${name}.test.ts`);
+
+/** What `npm test` runs beside the unit tests: the system tests of the main job's parts that take seconds, and that job. */
+export const FIRST_VISIT: readonly string[] = [
+  "tests/cluster/smtp-stack.test.ts",
+  "tests/drbd/",
+  "tests/engine.",
+  "tests/examples/smtpStack.",
+  "tests/fencing/",
+  "tests/files/",
+  "tests/lint/",
+  "tests/outcome/",
+  "tests/python/pytest.",
+  "tests/resources/",
+  "tests/ssh/hostKeys.",
+  "tests/ssh/rights.",
+  "tests/ssh/sshd.",
+  "tests/transaction/",
+];
 
 /** The folders with the longest files. They start first, so that no lane is left alone with a long file at the end. */
 const hasLongFiles = (file: string): boolean =>
@@ -32,6 +51,9 @@ const isCluster = (file: string): boolean => file.startsWith("tests/cluster/");
 
 /** A unit test needs only Node.js and a shell. A system test also needs sshd, Python, real time or the built package. */
 export const isUnitTest = (file: string): boolean => !isCluster(file) && !file.endsWith(".system.test.ts");
+
+const isOfFirstVisit = (file: string): boolean =>
+  isUnitTest(file) || FIRST_VISIT.some((start) => file.startsWith(start));
 
 export interface Selection {
   /** The unit tests and the system tests. */
@@ -56,10 +78,17 @@ export function filesNamedBy(files: readonly string[], words: readonly string[])
 }
 
 /**
- * @param words "fast" and "cluster" choose a group. Any other word chooses every file whose path contains it.
+ * @param words "fast" and "cluster" choose a group. Any other word chooses every file whose path contains it. No word
+ *   chooses the first visit, and "rest" alone what both groups have beyond it.
  * @param all whether the cluster tests outside the standard list run although no word names them
  */
 export function select(files: readonly string[], words: readonly string[], all: boolean): Selection {
+  const isRest = words.length === 1 && words[0] === "rest";
+  if (isRest || (words.length === 0 && !all)) {
+    const { fast, cluster } = select(files, ["fast", "cluster"], all);
+    const isWanted = (file: string): boolean => isOfFirstVisit(file) !== isRest;
+    return { fast: fast.filter(isWanted), cluster: cluster.filter(isWanted) };
+  }
   const groups = words.filter((word) => word === "fast" || word === "cluster");
   const parts = words.filter((word) => word !== "fast" && word !== "cluster");
   const named = filesNamedBy(files, parts);

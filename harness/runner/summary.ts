@@ -11,9 +11,11 @@ export interface RunOutcome {
   /** Labs that could not be taken down. Each counts as a failure. */
   labsLeft: readonly string[];
   ci: boolean;
+  /** Whether each file has had its line already. */
+  isBrief?: boolean;
 }
 
-export function summarize({ files, results, labsLeft, ci }: RunOutcome): { lines: string[]; code: number } {
+export function summarize({ files, results, labsLeft, ci, isBrief }: RunOutcome): { lines: string[]; code: number } {
   const latest = [...new Map(results.map((result) => [result.file, result])).values()];
   const describe = (result: FileResult): string => `${result.file}: ${closingLine(result)} (${result.seconds} s)`;
   const section = (title: string, items: readonly string[]): string[] =>
@@ -28,7 +30,7 @@ export function summarize({ files, results, labsLeft, ci }: RunOutcome): { lines
   const tally = ci ? withSkipsAsFailures(counted) : counted;
   const slowest = [...latest].sort((a, b) => b.seconds - a.seconds);
   const lines = [
-    ...section("Each file, slowest first:", slowest.map(describe)),
+    ...section("Each file, slowest first:", isBrief ? [] : slowest.map(describe)),
     ...section("Earlier results on this commit that a later run has replaced:", repeated.map(describe)),
     ...section("Files with failed or skipped tests:", latest.filter((result) => !hasPassed(result)).map(describe)),
     ...section("Files that did not run, counted as skipped:", notRun),

@@ -17,9 +17,11 @@ const folderOf = ({ packages }: CondaEnvironment): string =>
 /** A conda environment cannot be moved into place, so this file tells a whole one from an interrupted one. */
 const markerOf = (environment: CondaEnvironment): string => join(folderOf(environment), "complete");
 
+export const isInstalled = (environment: CondaEnvironment): boolean => existsSync(markerOf(environment));
+
 /** Why the environment cannot be had on this machine; undefined where it can. */
 export function condaObstacle(environment: CondaEnvironment): string | undefined {
-  return existsSync(markerOf(environment)) || findInPath("micromamba") !== undefined
+  return isInstalled(environment) || findInPath("micromamba") !== undefined
     ? undefined
     : `${environment.name} comes from conda-forge, and micromamba is not on the PATH. Install micromamba and run this again.`;
 }
@@ -27,7 +29,7 @@ export function condaObstacle(environment: CondaEnvironment): string | undefined
 /** Returns the folder of the environment's programs. The first call installs it. */
 export async function ensureConda(environment: CondaEnvironment, log: (line: string) => void): Promise<string> {
   const folder = folderOf(environment);
-  if (!existsSync(markerOf(environment))) {
+  if (!isInstalled(environment)) {
     const obstacle = condaObstacle(environment);
     if (obstacle !== undefined) throw new Error(obstacle);
     const { withLock } = await import("../../lab/processLock.mjs");
@@ -35,7 +37,7 @@ export async function ensureConda(environment: CondaEnvironment, log: (line: str
       `${folder}.lock`,
       (pid) => log(`waiting for process ${pid}, which installs ${environment.name}`),
       async () => {
-        if (!existsSync(markerOf(environment))) await install(environment, log);
+        if (!isInstalled(environment)) await install(environment, log);
       },
     );
   }

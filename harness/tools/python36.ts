@@ -1,6 +1,6 @@
 /** Python 3.6, the version of RHEL 8, for the tests of what runs on the nodes. */
 import { join } from "node:path";
-import { condaObstacle, ensureConda, type CondaEnvironment } from "./conda";
+import { condaObstacle, ensureConda, isInstalled, type CondaEnvironment } from "./conda";
 
 const python36: CondaEnvironment = {
   name: "Python 3.6",
@@ -12,6 +12,8 @@ const python36: CondaEnvironment = {
 export function python36Obstacle(): string | undefined {
   return condaObstacle(python36);
 }
+
+export const willInstallPython36 = (): boolean => !isInstalled(python36) && python36Obstacle() === undefined;
 
 /** Returns the path of the interpreter. The first call installs it into the cache. */
 export async function ensurePython36(log: (line: string) => void): Promise<string> {

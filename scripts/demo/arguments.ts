@@ -15,7 +15,7 @@ export const usage = `Usage: npm run demo [-- WHAT]
                        the nodes' Debian: ${suites[0]}, or what is up already, unless told
   --from-scratch       start from machines without the cluster packages, and run examples/from-scratch. It may be
                        combined with --suite
-  --down               remove every trace of it
+  --down               remove its cluster and its stack
   pulumi ARGS...       the Pulumi CLI on the demo's stack: preview, up, refresh, destroy, stack, config, ...`;
 
 /** @param env holds the options that npm has taken for its own, since no "--" stood before them */

@@ -10,7 +10,8 @@ import { runInNewContext } from "node:vm";
 import { checkOutFile, writeOutFile } from "../../provider/src/commands/outFile";
 import { run } from "../../provider/src/commands/run";
 import { quoteArgv } from "../../provider/src/common/quote";
-import { makeKey, scratch } from "../ssh/keys";
+import { makeKey } from "../ssh/keys";
+import { scratch } from "../ssh/scratch";
 import { commandArgv, start } from "./process";
 
 function folderFor(t: TestContext): string {

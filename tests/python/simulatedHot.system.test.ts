@@ -1,6 +1,5 @@
 /** The other half of simulatedCold.system.test.ts. */
 import { test } from "node:test";
-import { needsPython36 } from "./node";
-import { runPytest } from "./pytest";
+import { needsPytest, runPytest } from "./pytest";
 
-test("the simulation of hot standby", needsPython36, (t) => runPytest(t, "test_simulation and not cold"));
+test("the simulation of hot standby", needsPytest(), (t) => runPytest(t, "test_simulation and not cold"));

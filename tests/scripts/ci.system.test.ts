@@ -14,7 +14,8 @@ const allGood: Record<string, string> = {
   "npx prettier": "",
   "npm run types": "",
   "npm run lint": "",
-  "npm test": 'echo "12 passed, 0 failed"',
+  "npm test -- rest": 'echo "2 passed, 0 failed"',
+  "npm test": 'echo "10 passed, 0 failed"',
 };
 
 /** Runs .ci/run in a clean checkout of nothing else, through a link, with other programs in npm's place. */
@@ -55,12 +56,13 @@ const closings: [string, Record<string, string>, string][] = [
   ["types and lint fail", { "npm run types": fails, "npm run lint": fails }, "12 passed, 2 failed"],
   [
     "tests fail, and lint",
-    { "npm run lint": fails, "npm test": 'echo "10 passed, 2 failed"; exit 1' },
+    { "npm run lint": fails, "npm test": 'echo "8 passed, 2 failed"; exit 1' },
     "10 passed, 3 failed",
   ],
-  ["the tests do not start", { "npm test": fails }, "0 passed, 1 failed"],
-  ["the tests say nothing", { "npm test": "" }, "0 passed, 1 failed"],
-  ["no test is found", { "npm test": 'echo "0 passed, 0 failed"; exit 1' }, "0 passed, 1 failed"],
+  ["the tests do not start", { "npm test": fails }, "2 passed, 1 failed"],
+  ["the tests say nothing", { "npm test": "" }, "2 passed, 1 failed"],
+  ["no test is found", { "npm test": 'echo "0 passed, 0 failed"; exit 1' }, "2 passed, 1 failed"],
+  ["the other tests fail", { "npm test -- rest": 'echo "1 passed, 1 failed"; exit 1' }, "11 passed, 1 failed"],
   ["a step leaves a file", { "npm run types": "touch left" }, "12 passed, 1 failed"],
 ];
 
@@ -76,6 +78,7 @@ suite("the last line of .ci/run", () => {
     test(`when ${what}: ${closing}`, () => {
       const { code, lines } = runCi(change);
       assert.equal(lines.at(-1), closing, lines.join("\n"));
+      assert.equal(lines.filter((line) => /^\d+ passed/.test(line)).length, 1);
       assert.equal(code, closing.endsWith(" 0 failed") ? 0 : 1);
     });
 

@@ -6,8 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, test, type TestContext } from "node:test";
 import { REPO } from "../../harness/places";
+import { findInPath } from "../../harness/pulumiCli/command";
 import { isLaneLab } from "../../harness/runner/lanes";
-import { findTests, select, STANDARD_CLUSTER_TESTS } from "../../harness/runner/select";
+import { findTests, FIRST_VISIT, isUnitTest, select, STANDARD_CLUSTER_TESTS } from "../../harness/runner/select";
 import { summarize } from "../../harness/runner/summary";
 import { isCI } from "../../harness/runner/tally";
 
@@ -16,9 +17,24 @@ suite("the selection of test files", () => {
   const rare = "tests/cluster/rare.test.ts";
   const files = [...fast, rare, ...STANDARD_CLUSTER_TESTS];
 
-  test("is all fast tests and the standard cluster tests by default, and every test for test:all", () => {
-    const cluster = STANDARD_CLUSTER_TESTS;
-    assert.deepEqual(select(files, [], false), { fast, cluster });
+  test("divides all fast tests and the standard cluster tests between the first visit and the rest", () => {
+    const existing = findTests(REPO);
+    const [first, rest] = [select(existing, [], false), select(existing, ["rest"], false)];
+    assert.deepEqual(first.cluster, ["tests/cluster/smtp-stack.test.ts"]);
+    assert.deepEqual([...first.cluster, ...rest.cluster].sort(), STANDARD_CLUSTER_TESTS.toSorted());
+    assert.deepEqual(
+      [...first.fast, ...rest.fast].sort(),
+      existing.filter((file) => !file.startsWith("tests/cluster/")),
+    );
+    assert.deepEqual(rest.fast.filter(isUnitTest), []);
+    for (const start of FIRST_VISIT)
+      assert.ok(
+        existing.some((file) => file.startsWith(start) && !isUnitTest(file)),
+        start,
+      );
+  });
+
+  test("is every test for test:all", () => {
     const everything = select(files, [], true);
     assert.deepEqual([...everything.fast, ...everything.cluster].sort(), files.toSorted());
   });
@@ -143,6 +159,28 @@ function checkout(t: TestContext, tests: Record<string, string>) {
 }
 
 suite("npm test", () => {
+  test("says first what it skips, and then prints a line for each file and the details of a failure", async (t) => {
+    const { repo, root, run } = checkout(t, {
+      engine: `test("quiet", () => console.log("chatter")); test("later", { skip: "no luck" }, () => {});`,
+      slow: `test("a", () => {});`,
+    });
+    const write = (name: string, body: string) =>
+      writeFileSync(join(repo, `tests/${name}.test.ts`), `import { test } from "node:test";\n${body}`);
+    write("good", `test("quiet", () => {});`);
+    write("bad", `test("loud", () => { console.log("a clue"); throw new Error("wrong value"); });`);
+    // With this PATH, the machine has neither the lab's tools nor apt-get.
+    symlinkSync(join(findInPath("python3")!, "python3"), join(root, "python3"));
+    const { code, closing, output, started } = await run([], { PATH: root });
+    assert.deepEqual([code, closing, started], [1, "2 passed, 1 failed, 2 skipped", ["engine"]], output);
+    assert.match(output, /^This run tests:\n {2}2 files of unit tests\n {2}1 file of system tests\n/);
+    assert.match(output, /^It skips:\n {2}1 file, because the lab cannot run: /m);
+    assert.match(output, /^✖ tests\/bad.test.ts .*\n {4}✖ loud\n {4}Error: wrong value$/m);
+    assert.match(output, /^✔ tests\/good.test.ts /m);
+    assert.match(output, /^✔ tests\/engine.system.test.ts: 1 passed, 0 failed, 1 skipped .*\n {4}skipped: no luck$/m);
+    assert.match(output, /a clue/);
+    assert.doesNotMatch(output, /quiet|chatter/);
+  });
+
   test("fails for a unit test file that does not load, and runs the next one on the fake clock", async (t) => {
     const { repo, run } = checkout(t, {});
     writeFileSync(join(repo, "tests/a.test.ts"), 'throw new Error("broken");');

@@ -9,7 +9,8 @@ import { timeoutAdvice } from "../../provider/src/common/timeoutFactor";
 import type { Host } from "../../provider/src/ssh/exec";
 import { createPool } from "../../provider/src/ssh/pool";
 import { relay, type Listener } from "./fake";
-import { makeKey, run, scratch, type KeyPair } from "./keys";
+import { makeKey, run, type KeyPair } from "./keys";
+import { scratch } from "./scratch";
 import { connectionTo, refused, SHORT } from "./support";
 
 /** A server that lets `user` in by the given public key. */

@@ -13,7 +13,8 @@ import type { SshTimeouts } from "../../provider/src/ssh/timeouts";
 import { createPool } from "../../provider/src/ssh/pool";
 import { answer, listen, relay, startFake, type Fake, type FakeOptions } from "./fake";
 import { listenWithFullQueue } from "./fullQueue";
-import { makeKey, run, scratch } from "./keys";
+import { makeKey, run } from "./keys";
+import { scratch } from "./scratch";
 import { connectionTo, refused, SHORT, until } from "./support";
 
 const PASSWORD = "correct horse";

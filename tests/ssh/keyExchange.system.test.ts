@@ -7,7 +7,8 @@ import { fetchHostKey } from "../../provider/src/ssh/presentedKeys";
 import { writeFileSync } from "node:fs";
 import { getDiffieHellman } from "node:crypto";
 import { join } from "node:path";
-import { makeKey, scratch } from "./keys";
+import { makeKey } from "./keys";
+import { scratch } from "./scratch";
 import { startSshd, type Sshd } from "./sshd";
 import { connectionTo, until } from "./support";
 

@@ -1,19 +1,13 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { scratch } from "./scratch";
 
 export interface KeyPair {
   private: string;
   /** "ssh-ed25519 AAAA..." without comment. */
   public: string;
   fingerprint: string;
-}
-
-/** A folder of this test's own; its tests remove it. */
-export function scratch(): { path: string; remove(): void } {
-  const path = mkdtempSync(join(tmpdir(), "pacemaker-ssh-"));
-  return { path, remove: () => rmSync(path, { recursive: true, force: true }) };
 }
 
 /** Runs a program of openssh-client and gives its stdout. */

@@ -4,7 +4,8 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { makeKey, scratch } from "./keys";
+import { makeKey } from "./keys";
+import { scratch } from "./scratch";
 import { foundByUs, hashed } from "./knownHostsLookup";
 
 const key = makeKey().public;

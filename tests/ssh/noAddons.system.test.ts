@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { scratch } from "./keys";
+import { scratch } from "./scratch";
 
 /** Makes the native parts of ssh2 and of what it uses fail to load, and says that they were asked for. */
 const hook = `

@@ -2,7 +2,8 @@
 import { createHash, createHmac, generateKeyPairSync } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { makeKey, run, scratch } from "./keys";
+import { makeKey, run } from "./keys";
+import { scratch } from "./scratch";
 
 function uint32(value: number) {
   const bytes = Buffer.alloc(4);

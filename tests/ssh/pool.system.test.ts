@@ -7,7 +7,8 @@ import { connect } from "node:net";
 import { join, resolve } from "node:path";
 import { createPool } from "../../provider/src/ssh/pool";
 import { answer, listen, startFake, type FakeOptions } from "./fake";
-import { makeKey, scratch } from "./keys";
+import { makeKey } from "./keys";
+import { scratch } from "./scratch";
 import { connectionTo, refused, SHORT, until } from "./support";
 
 const address = "127.0.0.1";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { ExecOptions } from "../../provider/src/ssh/exec";
 import { createPool } from "../../provider/src/ssh/pool";
 import { startFake, type Fake } from "./fake";
-import { scratch } from "./keys";
+import { scratch } from "./scratch";
 import { connectionTo, refused, SHORT } from "./support";
 
 describe("on a node", () => {

@@ -7,7 +7,8 @@ import test from "node:test";
 import { createPool } from "../../provider/src/ssh/pool";
 import { openReadSession } from "../../provider/src/ssh/session";
 import { contract } from "./contract";
-import { makeKey, scratch } from "./keys";
+import { makeKey } from "./keys";
+import { scratch } from "./scratch";
 import { startSshd } from "./sshd";
 import { connectionTo, refused, SHORT } from "./support";
 

@@ -9,7 +9,8 @@ import { join } from "node:path";
 import type { Connection } from "../../provider/src/common/connection";
 import { createPool } from "../../provider/src/ssh/pool";
 import { relay } from "./fake";
-import { makeKey, run, scratch } from "./keys";
+import { makeKey, run } from "./keys";
+import { scratch } from "./scratch";
 import { startSshd, type Sshd } from "./sshd";
 import { connectionTo, refused, SHORT, until } from "./support";
 

@@ -3,7 +3,8 @@ import { chmodSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { createServer, connect, type AddressInfo } from "node:net";
 import { userInfo } from "node:os";
 import { join } from "node:path";
-import { makeKey, scratch, type KeyPair } from "./keys";
+import { makeKey, type KeyPair } from "./keys";
+import { scratch } from "./scratch";
 
 /** A real OpenSSH server on loopback, this test's own. */
 export interface Sshd {

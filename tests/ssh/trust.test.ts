@@ -13,7 +13,7 @@ import {
   createHostKeyVerifier,
   type HostKeyVerdict,
 } from "../../provider/src/ssh/trust";
-import { scratch } from "./keys";
+import { scratch } from "./scratch";
 import { refused } from "./support";
 import { ecdsa256, ecdsa384, ecdsa521, ed25519, other, rsa } from "./publicKeys";
 
