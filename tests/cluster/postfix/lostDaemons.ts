@@ -11,6 +11,7 @@ const faults = [
     title: "a node whose corosync hangs is not believed, although it is the first host",
     script: "systemctl kill --signal=STOP corosync",
     remark: "corosync hangs on",
+    repaired: /^1 .*corosync hangs/,
   },
   {
     title: "an address that stays on a node whose Pacemaker was killed is critical",
@@ -18,6 +19,8 @@ const faults = [
       printf '[Service]\\nRestart=no\\n' >/run/systemd/system/pacemaker.service.d/no-restart.conf
       systemctl daemon-reload; systemctl kill --signal=KILL pacemaker`,
     remark: undefined,
+    // Its corosync still votes, so the cluster would survive the next failure.
+    repaired: /^0 .*with a standby/,
   },
 ];
 
@@ -31,7 +34,7 @@ export async function testLostDaemons(t: TestContext, lab: Lab): Promise<void> {
     const held = await Promise.all(nodes.map((node) => addresses(lab, node)));
     return nodes.find((_, index) => held[index]!.includes(`${ip}/${lab.cidrNetmask}`));
   };
-  for (const { title, script, remark } of faults)
+  for (const { title, script, remark, repaired } of faults)
     await t.test(title, async (t) => {
       await isHealthy();
       const lost = await addressNode(lab);
@@ -58,6 +61,6 @@ export async function testLostDaemons(t: TestContext, lab: Lab): Promise<void> {
 
       await sh(lab, lost, command!);
       assert.equal(await holderAmong([lost, next]), next);
-      assert.match(await checkLine(asked), /^1 /);
+      assert.match(await checkLine(asked), repaired);
     });
 }
