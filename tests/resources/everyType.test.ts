@@ -10,7 +10,7 @@ import { everyTypeProgram } from "../cluster/everyType/program";
 const exportedTypes = Object.entries(pacemaker)
   .filter(([, value]) => value.prototype instanceof pulumi.Resource)
   .map(([name]) => name)
-  // It needs machines without a cluster. tests/cluster/formation/life.test.ts covers it in `npm test`.
+  // It needs machines without a cluster. tests/cluster/formation/life.test.ts covers it in CI.
   .filter((name) => name !== "Cluster")
   // It needs DRBD in the kernel, which a container lacks. `npm run soak -- machines` covers it.
   .filter((name) => name !== "ReplicatedDisk")
