@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { isSetupProgram, postfixSetup } from "../../harness/generated/postfixSetup";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
-import { assertSamePostfix } from "../../provider/src/resources/primitives/postfixWarnings";
+import { assertSamePostfix } from "../../provider/src/resources/systemd/postfix/setup";
 import { sessionFor, startRun } from "../support/deployment";
 import { postfixConfiguration, systemdResource } from "../support/provider";
 import { failed } from "../transaction/fakeCluster";

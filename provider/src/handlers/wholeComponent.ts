@@ -9,8 +9,6 @@ import { haveCommonHost, type Connection } from "../common/connection";
 import { componentInfoOf, encodeManifest, partsOf, type ComponentInfo, type ComponentPart } from "../manifest/codec";
 import type { Properties } from "../manifest/inputs";
 import type { Cib } from "../model/cib";
-import { postfixInstanceOfUnit } from "../postfix/instance";
-import { systemdUnitOf } from "../postfix/stacks";
 import type { StoredResource } from "../pulumi/storedResources";
 import type { Deployment } from "../lifecycle/deployment";
 import { toCheckFailure, withoutHiddenInputs } from "../lifecycle/boundary";
@@ -59,7 +57,7 @@ async function checkIfAdopting(
   // The checks and the creates of the parts report a cluster that does not answer.
   const observation = session.nodes.isReached ? await observeShared(session).catch(() => undefined) : undefined;
   if (!observation) return [];
-  const isAdopting = !isPreviewed && parts.some((part) => isInCluster(observation.cib, part));
+  const isAdopting = !isPreviewed && parts.some((part) => isInCluster(deployment, observation.cib, part));
   if (!isAdopting && !(await hasAddressInUse(deployment, session, parts))) return [];
   // A new part does not mean a new component: an update may add one, or create one again that an operator has deleted.
   const stored = await deployment.pulumi.storedResources();
@@ -101,14 +99,9 @@ async function hasAddressInUse(
 const connectionOf = ({ inputs }: ComponentPart): Connection =>
   Object.fromEntries(Object.entries(asInputs(inputs).connection).filter(([, value]) => value !== null)) as Connection;
 
-/** Whether the CIB has the part's id, or a resource that runs the same Postfix instance, and so uses the same files. */
-function isInCluster(cib: Cib, { inputs: { resourceId, unit } }: ComponentPart): boolean {
-  if (cib.ids.has(String(resourceId))) return true;
-  const instance = typeof unit === "string" ? postfixInstanceOfUnit(unit) : undefined;
-  return (
-    instance !== undefined &&
-    [...cib.primitives.values()].some((primitive) => postfixInstanceOfUnit(systemdUnitOf(primitive) ?? "") === instance)
-  );
+/** Whether the CIB has the part's id, or another resource that uses what the part would manage. */
+function isInCluster({ resourceTypes }: Deployment, cib: Cib, { type, inputs }: ComponentPart): boolean {
+  return cib.ids.has(String(inputs.resourceId)) || resourceTypes.get(type)!.isUsedByCluster?.(cib, inputs) === true;
 }
 
 /** The URN differs if the component has an alias. Hosts that are secret cannot be compared, and count as the same. */

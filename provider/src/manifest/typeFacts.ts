@@ -103,6 +103,8 @@ export interface TypeFacts<Given> {
   readonly providedFiles?: (inputs: Properties) => readonly string[];
   /** For a type whose inputs `main` and `master` configure Postfix: returns the instance that they apply to. */
   readonly configuredPostfix?: (inputs: Properties) => string;
+  /** Whether a resource in the CIB, with any id, uses what this one would manage on the nodes, such as the same files. */
+  readonly isUsedByCluster?: (cib: Cib, inputs: Properties) => boolean;
   /** Returns the address that the resource adds to a node, if it is known. It is refused if a machine needs it. */
   readonly networkAddress?: (inputs: Properties) => FloatingAddress | undefined;
   /** Returns the assumption under which the preview of a new resource holds. */

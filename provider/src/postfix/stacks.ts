@@ -54,6 +54,15 @@ export function systemdUnitOf({ agent }: Pick<Primitive, "agent">): string | und
   return /^(?:systemd|service):(.+)$/.exec(agent)?.[1];
 }
 
+/** Whether a primitive runs the same Postfix instance as the unit. It is false for a value that is no Postfix unit. */
+export function hasPostfixOfUnit(cib: Cib, unit: unknown): boolean {
+  const instance = typeof unit === "string" ? postfixInstanceOfUnit(unit) : undefined;
+  return (
+    instance !== undefined &&
+    [...cib.primitives.values()].some((primitive) => postfixInstanceOfUnit(systemdUnitOf(primitive) ?? "") === instance)
+  );
+}
+
 /** Returns the primitives that a service needs: the members before it in its group, and the clones that it runs with. */
 export function findPrerequisites(cib: Cib, service: string): Primitive[] {
   const { group = "", parent } = cib.primitives.get(service) ?? {};

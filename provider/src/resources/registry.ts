@@ -1,8 +1,8 @@
 /** The table of all resource types. */
 import type { ResourceTypes } from "../lifecycle/resourceType";
-import { floatingIp } from "./primitives/floatingIp";
+import { floatingIp } from "./address/floatingIp";
 import { primitive } from "./primitives/primitive";
-import { systemdResource } from "./primitives/systemdResource";
+import { systemdResource } from "./systemd/systemdResource";
 import { resourceGroup } from "./group/resourceGroup";
 import { postfixConfiguration } from "./files/postfixConfiguration";
 import { clusterProperties } from "./settings/clusterProperties";

@@ -9,7 +9,7 @@ import { writeRevisionCommand } from "../../../provider/src/cluster/nodes/fileRe
 import { pythonCommand } from "../../../provider/src/common/python";
 import { findSetupDifferences } from "../../../provider/src/postfix/setupDifferences";
 import { postfixSetupScript, type PostfixSetup } from "../../../provider/src/postfix/sync";
-import { assertSamePostfix } from "../../../provider/src/resources/primitives/postfixWarnings";
+import { assertSamePostfix } from "../../../provider/src/resources/systemd/postfix/setup";
 import { declareResource } from "../../resources/declare";
 import { sessionFor } from "../../support/deployment";
 

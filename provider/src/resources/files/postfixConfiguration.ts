@@ -57,6 +57,7 @@ import { declaredFor } from "../../manifest/queries";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { ClusterStatus } from "../../model/status";
 import { readersOfFiles } from "../../postfix/fileReaders";
+import { hasPostfixOfUnit } from "../../postfix/stacks";
 
 const schema = inputsOf<PostfixConfigurationArgs>()({
   connection,
@@ -93,6 +94,7 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
   schema,
   hasCibId: false,
   configuredPostfix: (inputs) => postfixInstanceOfUnit(String(inputs.unit)) ?? defaultPostfixInstance,
+  isUsedByCluster: (cib, inputs) => hasPostfixOfUnit(cib, inputs.unit),
   normalize: ({ maps, files, unit: unitName, ...inputs }) => ({
     ...inputs,
     // Several unit names, or none, mean the default instance. Drop them, so that they cause no diff.

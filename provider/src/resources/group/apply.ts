@@ -1,62 +1,31 @@
-/** Checks, creates and updates a ResourceGroup. */
-import { observeRecent, observeShared } from "../../cluster/cibReader";
+/** Creates and updates a ResourceGroup. */
+import { observeRecent } from "../../cluster/cibReader";
 import type { Observation } from "../../cluster/observation";
-import type { Plan } from "../../cluster/transaction/plan";
 import { stagedMark } from "../../model/markNames";
 import { reclaimContainer } from "../../operations/marks/abandonedGroup";
 import { cleanUpFailedInstances, cleanUpFailures, cleanUpBlocked } from "../../operations/member";
-import { restoreContainerCommands } from "../../operations/marks/restore";
 import { leaveGroup } from "../../operations/leaveGroup";
 import { assertStoppable, stopResources } from "../../operations/stop";
-import { assertNotUsedByPostfix } from "../../operations/usedByPostfix";
 import { withSurplusInstancesStopped } from "../../operations/surplusInstances";
-import { confineNewMembers, takeoverNodeOf } from "../../operations/takeover";
+import { confineNewMembers } from "../../operations/takeover";
 import { findActiveNode } from "../../await/activeNode";
 import { transact } from "../../cluster/transaction/transact";
-import { PacemakerError, refusedChange } from "../../common/errors";
+import { refusedChange } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import { groupedMembers, hotStandbyAddresses } from "../../model/hotStandby";
-import { holdsWaitingForGroup, removeHolds } from "../../marks/holds";
 import { isDisabled, hasStagedMark } from "../../marks/staged";
-import { groupPreviewCommands } from "../../preview/resourcePreview";
 import { incomingMembersByGroup, departingMembers, type DeclaredGroup } from "../../plan/group";
-import { everyNodeBindings } from "../../plan/everyNode";
-import {
-  findServicesToUnclone,
-  hotStandbyParts,
-  planGroupOrHotStandby,
-  type PreviousGroup,
-} from "../../plan/hotStandby";
+import { findServicesToUnclone, hotStandbyParts, planGroupOrHotStandby } from "../../plan/hotStandby";
 import { applyHotStandby } from "./hotStandby";
-import { assertHotToColdStrandsNoMail } from "../primitives/mailQueues";
-import { replacedId, previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
+import { replacedId } from "../../lifecycle/replacements";
 import { dependencyTimeoutSeconds, waitForDependencies } from "../../operations/dependencies";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Applied, ChangeRequest } from "../../lifecycle/resourceType";
-import { recordStartBlockers } from "../../operations/marks/startBlockers";
-import { adoptionBaseline, desiredGroup, toDeclaredGroup } from "./declaration";
-import { checkDepartingSpools } from "./departingSpools";
+import { adoptionBaseline, desiredGroup, planColdGroup, toDeclaredGroup, withWaitingMembersInError } from "./plan";
+import { checkDepartingServices, checkQueuedMail } from "./postfix/checks";
 import { warnAboutUncloning, withoutCloneBindings } from "./everyNode";
 import { startMembersThatLeft } from "./formerMembers";
 import type { GroupState, Inputs, State } from "./schema";
-
-export async function preflightGroup({
-  session,
-  inputs,
-  previous,
-}: ChangeRequest<Inputs, Inputs | undefined>): Promise<void> {
-  const { cib, status } = await observeShared(session);
-  const previousOfSameObject = previousIfSameObject(inputs, previous);
-  await assertHotToColdStrandsNoMail(session, { cib, status }, inputs, previousOfSameObject);
-  await checkDepartingSpools(session, cib, inputs, previousOfSameObject?.members);
-  withWaitingMembersInError(cib, inputs, () =>
-    groupPreviewCommands(
-      withoutReplaced(cib, inputs, previous),
-      desiredGroup(session, cib, inputs),
-      previousOfSameObject ? toDeclaredGroup(previousOfSameObject) : adoptionBaseline(inputs, cib),
-    ),
-  );
-}
 
 export async function applyGroup({
   session,
@@ -69,10 +38,8 @@ export async function applyGroup({
   const { cib, status } = observation;
   const wanted = desiredGroup(session, cib, inputs);
   const baseline = previous ? toDeclaredGroup(previous) : adoptionBaseline(inputs, cib);
-  await assertHotToColdStrandsNoMail(session, observation, inputs, previous);
-  const spools = await checkDepartingSpools(session, cib, inputs, baseline?.members);
-  const noLongerRequired = (previous?.requires ?? []).filter((id) => !members.includes(id));
-  await assertNotUsedByPostfix(session, observation, noLongerRequired, members);
+  const mustStopFirst = await checkQueuedMail(session, observation, inputs, previous, baseline?.members);
+  await checkDepartingServices(session, observation, inputs, previous);
   await confineNewMembers(session, resourceId, members, singletonsOf(wanted));
   if (inputs.standby === "hot" || previous?.standby === "hot") {
     const result = await applyHotStandby(
@@ -99,8 +66,8 @@ export async function applyGroup({
     await leaveGroup(session, group, arriving, resourceId);
   // The first departing member is removed last, after the new members have joined, so that the group is never empty.
   const leave = async (departing: readonly string[]): Promise<void> => {
-    const unmounted = spools.filter((id) => departing.includes(id));
-    if (unmounted.length > 0) await stopResources(session, resourceId, () => unmounted);
+    const stopping = mustStopFirst.filter((id) => departing.includes(id));
+    if (stopping.length > 0) await stopResources(session, resourceId, () => stopping);
     await leaveGroup(session, resourceId, departing, undefined, wanted.clone);
   };
   await leave(leaving.slice(1));
@@ -157,31 +124,6 @@ function singletonsOf(group: DeclaredGroup): readonly string[] {
   return group.standby === "hot"
     ? [...hotStandbyAddresses(group), ...(group.networkMembers ?? [])]
     : groupedMembers(group);
-}
-
-/** Plans the transaction that gives a group in cold standby its declared members, and starts them. */
-function planColdGroup(
-  session: ClusterSession,
-  inputs: Inputs,
-  wanted: DeclaredGroup,
-  baseline: PreviousGroup | undefined,
-): Plan {
-  const { resourceId: id, members } = inputs;
-  const ownConstraints = [wanted, baseline].flatMap((group) => everyNodeBindings({ id, everyNode: group?.everyNode }));
-  return ({ cib }, createdInBatch) => {
-    const blockers = recordStartBlockers(session, cib, [id, ...members], createdInBatch);
-    // Members that run already cannot wait for the group's constraints.
-    const awaits = takeoverNodeOf(cib, members) === undefined ? blockers : [];
-    // The plan writes these constraints itself, also if they were lost with the group's last member.
-    session.journal.removed.forgetConstraints(ownConstraints.map((constraint) => constraint.id));
-    return [
-      ...planGroupOrHotStandby(cib, { ...wanted, awaits }, baseline, (constraint) =>
-        session.program.isDeclared(constraint),
-      ),
-      ...restoreContainerCommands(session, cib, id, replacedId(session, inputs), createdInBatch),
-      ...removeHolds(holdsWaitingForGroup(cib, id)),
-    ];
-  };
 }
 
 /** Returns the `foreign` state field: the members that the program lists but does not declare. */
@@ -254,23 +196,6 @@ function waitForMembers(
           `--refresh" to recreate it.`,
       ),
   );
-}
-
-/**
- * Runs `check`. If it throws a PacemakerError, the message is extended with the members that stay stopped until the
- * group exists. A run without a preview may have created them already.
- */
-function withWaitingMembersInError(cib: Cib, { resourceId, members }: Inputs, check: () => void): void {
-  try {
-    check();
-  } catch (error) {
-    const waiting = members.filter((id) => cib.primitives.get(id)?.meta[stagedMark] === resourceId);
-    if (!(error instanceof PacemakerError) || waiting.length === 0) throw error;
-    throw new PacemakerError(
-      error.kind,
-      `${resourceId}: the members that were already created (${waiting.join(", ")}) stay stopped until you fix this error and run "pulumi up" again. ${error.message}`,
-    );
-  }
 }
 
 /** Warns if a new member joins before existing members, because Pacemaker then restarts those. */

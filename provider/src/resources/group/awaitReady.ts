@@ -10,7 +10,7 @@ import type { Request } from "../../lifecycle/resourceType";
 import { ownClone } from "../../manifest/queries";
 import { groupedMembers } from "../../model/hotStandby";
 import { addressOf } from "./addresses";
-import { toDeclaredGroup } from "./declaration";
+import { toDeclaredGroup } from "./plan";
 import { awaitEveryNode } from "./everyNode";
 import type { GroupState, Inputs } from "./schema";
 

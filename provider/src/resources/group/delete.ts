@@ -22,11 +22,11 @@ import { assertNotInCloneOrBundle, assertNoSharedParts } from "../../model/unsup
 import { isDisabled, hasStagedMark, isTargetRoleStopped, releaseHeldStoppedCommands } from "../../marks/staged";
 import { planConstraintDeletion } from "../../plan/constraint";
 import { hotStandbyParts } from "../../plan/hotStandby";
-import { toDeclaredGroup } from "./declaration";
+import { toDeclaredGroup } from "./plan";
 import { dissolveEveryNode, withoutCloneBindings } from "./everyNode";
 import { deleteHotStandby } from "./hotStandby";
 import { findSurvivors } from "./survivors";
-import { assertGroupStopStrandsNoMail } from "../primitives/mailQueues";
+import { assertGroupStopStrandsNoMail } from "./postfix/mailQueues";
 import { isBeingReplaced } from "../../lifecycle/replacements";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { DeleteRequest } from "../../lifecycle/resourceType";

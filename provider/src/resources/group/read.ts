@@ -12,7 +12,7 @@ import { verifyOnRefresh } from "../primitives/verify";
 import { readAttributes } from "../../plan/primitive";
 import type { StateRequest } from "../../lifecycle/resourceType";
 import { addressOf } from "./addresses";
-import { toDeclaredGroup } from "./declaration";
+import { toDeclaredGroup } from "./plan";
 import { reportEveryNodeDrift, withEveryNodeMembers } from "./everyNode";
 import { findStoppedFormerMembers } from "./formerMembers";
 import type { State } from "./schema";

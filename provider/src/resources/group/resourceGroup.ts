@@ -6,10 +6,11 @@ import { previewGroupChange } from "../../preview/resourcePreview";
 import { detectStandbyMode } from "./hotStandby";
 import { withoutColdStandby } from "../../lifecycle/schema";
 import { groupTraits } from "../../manifest/traits";
-import { applyGroup, preflightGroup } from "./apply";
+import { applyGroup } from "./apply";
 import { awaitGroupReady } from "./awaitReady";
-import { desiredGroup, toDeclaredGroup } from "./declaration";
+import { desiredGroup, toDeclaredGroup } from "./plan";
 import { deleteGroup } from "./delete";
+import { preflightGroup } from "./preflight";
 import { readGroup } from "./read";
 import { schema, type GroupState } from "./schema";
 

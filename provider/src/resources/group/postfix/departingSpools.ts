@@ -1,13 +1,13 @@
 /** Finds the spools that leave a group while their Postfix stays in it. */
-import { PacemakerError } from "../../common/errors";
-import { primitivesDeclared } from "../../manifest/queries";
-import type { Cib } from "../../model/cib";
-import { readQueues } from "../../remotePostfix/queues";
-import { assertSpoolIsEmpty } from "../../remotePostfix/spool";
-import { locateSpool, mountDirectoryOf } from "../../postfix/spool/locate";
-import { instanceRunBy } from "../../postfix/stacks";
-import type { ClusterSession } from "../../session/clusterSession";
-import type { Inputs } from "./schema";
+import { PacemakerError } from "../../../common/errors";
+import { primitivesDeclared } from "../../../manifest/queries";
+import type { Cib } from "../../../model/cib";
+import { readQueues } from "../../../remotePostfix/queues";
+import { assertSpoolIsEmpty } from "../../../remotePostfix/spool";
+import { locateSpool, mountDirectoryOf } from "../../../postfix/spool/locate";
+import { instanceRunBy } from "../../../postfix/stacks";
+import type { ClusterSession } from "../../../session/clusterSession";
+import type { Inputs } from "../schema";
 
 /**
  * Returns the ids of these spools. Each must stop while it is still in the group, so that Pacemaker stops Postfix before

@@ -1,13 +1,13 @@
 /** Reports on the set-up of a SystemdResource's Postfix on the nodes. An unreachable cluster is reported elsewhere. */
-import { observeShared, type ClusterReader } from "../../cluster/cibReader";
-import { refusedChange } from "../../common/errors";
-import { indent } from "../../common/reporter";
-import { quoteOutput } from "../../common/toolOutput";
-import { defaultPostfixInstance } from "../../postfix/instance";
-import { findSetupDifferences, type SetupDifference } from "../../postfix/setupDifferences";
-import { warnOfExpiringCertificates } from "../../remotePostfix/delivery";
-import type { ClusterSession } from "../../session/clusterSession";
-import { readPlannedSetups, readPresentSetups, type PlannedSetups } from "../files/plannedPostfix";
+import { observeShared, type ClusterReader } from "../../../cluster/cibReader";
+import { refusedChange } from "../../../common/errors";
+import { indent } from "../../../common/reporter";
+import { quoteOutput } from "../../../common/toolOutput";
+import { defaultPostfixInstance } from "../../../postfix/instance";
+import { findSetupDifferences, type SetupDifference } from "../../../postfix/setupDifferences";
+import { warnOfExpiringCertificates } from "../../../remotePostfix/delivery";
+import type { ClusterSession } from "../../../session/clusterSession";
+import { readPlannedSetups, readPresentSetups, type PlannedSetups } from "../../files/plannedPostfix";
 import { postfixInstanceOfResource, type MailQueueState } from "./mailQueues";
 
 type Service = MailQueueState & { readonly verifySync?: boolean | undefined };

@@ -1,11 +1,11 @@
 /** Keeps the mark of `verifySync: false` in line with a SystemdResource. */
-import { transact } from "../../cluster/transaction/transact";
-import { errorMessage } from "../../common/errors";
-import { acceptedDifferencesMark, acceptsDifferences } from "../../marks/acceptedDifferences";
-import { objectMark, ownerOf } from "../../marks/owner";
-import type { Cib } from "../../model/cib";
-import { removeClusterMarks, writeClusterMarks, type PcsCommand } from "../../pcs/commands";
-import type { ClusterSession } from "../../session/clusterSession";
+import { transact } from "../../../cluster/transaction/transact";
+import { errorMessage } from "../../../common/errors";
+import { acceptedDifferencesMark, acceptsDifferences } from "../../../marks/acceptedDifferences";
+import { objectMark, ownerOf } from "../../../marks/owner";
+import type { Cib } from "../../../model/cib";
+import { removeClusterMarks, writeClusterMarks, type PcsCommand } from "../../../pcs/commands";
+import type { ClusterSession } from "../../../session/clusterSession";
 
 interface Service {
   readonly resourceId: string;

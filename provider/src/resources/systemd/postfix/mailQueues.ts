@@ -1,24 +1,22 @@
 /**
- * Reads and checks the mail queues of resources that run Postfix. Mail is "stranded" if it is queued on a node on which
- * Postfix does not run.
+ * Reads and checks the mail queues of a SystemdResource that runs Postfix. Mail is "stranded" if it is queued on a node
+ * on which Postfix does not run.
  */
-import type { ClusterNode } from "../../cluster/nodes/clusterNode";
-import type { NodeClient } from "../../cluster/nodes/nodeSet";
-import type { CommonInputs } from "../../manifest/inputs";
-import { hotStandbyAddresses, type StandbyMembers } from "../../model/hotStandby";
-import { readQueues, readQueuesOf, type Queues } from "../../remotePostfix/queues";
+import type { ClusterNode } from "../../../cluster/nodes/clusterNode";
+import type { NodeClient } from "../../../cluster/nodes/nodeSet";
+import type { CommonInputs } from "../../../manifest/inputs";
+import { readQueues, readQueuesOf, type Queues } from "../../../remotePostfix/queues";
 import {
   queuesOutput,
   assertNoMailStranded,
   findSystemdUnitName,
   warnOfStrandedMail,
   type StrandedMail,
-} from "../../remotePostfix/strandedMail";
-import { findActiveNode } from "../../await/activeNode";
-import type { Cib } from "../../model/cib";
-import type { ClusterStatus } from "../../model/status";
-import { postfixInstanceOfUnit } from "../../postfix/instance";
-import { countQueuedMessages, type Queue } from "../../postfix/queues";
+} from "../../../remotePostfix/strandedMail";
+import type { Cib } from "../../../model/cib";
+import type { ClusterStatus } from "../../../model/status";
+import { postfixInstanceOfUnit } from "../../../postfix/instance";
+import { countQueuedMessages, type Queue } from "../../../postfix/queues";
 
 /** The inputs and outputs of a SystemdResource that concern mail queues. */
 export interface MailQueueState extends CommonInputs {
@@ -105,43 +103,4 @@ export async function previewStrandedMail(
   if (instance === undefined) return;
   const queues = await readQueues(session, instance);
   warnOfStrandedMail(session, state.resourceId, queues);
-}
-
-/** The inputs of a ResourceGroup that the checks for stranded mail need. */
-interface GroupWithMail extends CommonInputs, StandbyMembers {
-  members: string[];
-  standby?: "hot";
-  strandedMail?: StrandedMail;
-}
-
-/**
- * Throws if stopping the group would strand mail in the queue of a member that runs Postfix.
- *
- * @param isAffected selects the nodes on which Postfix will stop. The default is all nodes.
- */
-export async function assertGroupStopStrandsNoMail(
-  session: NodeClient,
-  cib: Cib,
-  { resourceId, members: nodes, strandedMail }: GroupWithMail,
-  isAffected?: (node: string) => boolean,
-): Promise<void> {
-  for (const member of nodes) {
-    const unit = findSystemdUnitName(cib, member) ?? "";
-    await assertNoMailStranded(session, resourceId, unit, strandedMail, isAffected);
-  }
-}
-
-/**
- * Throws if a change from hot to cold standby would strand mail. That change stops Postfix on every node except the
- * node that has the group's addresses.
- */
-export async function assertHotToColdStrandsNoMail(
-  session: NodeClient,
-  { cib, status }: { cib: Cib; status: ClusterStatus },
-  inputs: GroupWithMail,
-  previous: GroupWithMail | undefined,
-): Promise<void> {
-  if (previous?.standby !== "hot" || inputs.standby === "hot") return;
-  const activeNode = findActiveNode(status, hotStandbyAddresses(previous));
-  await assertGroupStopStrandsNoMail(session, cib, inputs, (node) => node !== activeNode);
 }

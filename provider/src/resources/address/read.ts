@@ -1,0 +1,60 @@
+/** Reads a FloatingIp from the cluster, for a refresh or an import. */
+import { recheckEndpoints } from "../../await/serviceCheck";
+import { findCommonStartedNode } from "../../await/start";
+import { observeShared } from "../../cluster/cibReader";
+import type { StateRequest } from "../../lifecycle/resourceType";
+import type { Properties } from "../../manifest/inputs";
+import { isInNetworkNamespace } from "../../model/addresses";
+import type { Primitive } from "../../model/cib";
+import { sameAddress } from "../../model/network";
+import { parsePrefix } from "../../model/values";
+import { readMonitorInterval, readTimeouts } from "../../plan/operations";
+import { readMetaState } from "../../plan/primitive";
+import { importedMemberInputs, importedValues } from "../primitives/importedInputs";
+import { readOptions } from "../primitives/optionSpellings";
+import { verifyOnRefresh } from "../primitives/verify";
+import { readWaitForFencing } from "./earlyTakeover";
+import type { State } from "./schema";
+
+export async function readAddress({ session, state }: StateRequest<State>): Promise<State | undefined> {
+  const { cib, status } = await observeShared(session);
+  const primitive = cib.primitives.get(state.resourceId);
+  if (!primitive || primitive.agent !== "ocf:heartbeat:IPaddr2") return undefined;
+  const node = findCommonStartedNode(status, [state.resourceId]);
+  const { ip, cidr_netmask: netmask } = primitive.options;
+  const prefix = netmask === undefined ? undefined : parsePrefix(netmask);
+  const isHealthy =
+    // The address of a group member is checked by the group's refresh.
+    state.group !== undefined ||
+    node === undefined ||
+    ip === undefined ||
+    isInNetworkNamespace(primitive) ||
+    (await recheckEndpoints(session, {
+      resource: state.resourceId,
+      node,
+      addresses: [{ resource: state.resourceId, ip, ...(prefix === undefined ? {} : { cidrNetmask: prefix }) }],
+      ports: [],
+    }));
+  const passesVerify =
+    !isHealthy || state.group !== undefined || (await verifyOnRefresh(session, state, { node, cib, status }));
+  return {
+    ...state,
+    ip: sameAddress(primitive.options.ip ?? "", state.ip) ? state.ip : (primitive.options.ip ?? ""),
+    cidrNetmask: prefix,
+    nic: primitive.options.nic,
+    monitorInterval: readMonitorInterval(primitive, state.monitorInterval),
+    options: readOptions(session, primitive, state),
+    timeouts: readTimeouts(primitive, state.timeouts),
+    waitForFencing: readWaitForFencing(cib, primitive, state),
+    ...readMetaState(primitive, state),
+    ...(isHealthy && passesVerify ? {} : { incomplete: true }),
+    activeNode: state.group === undefined ? status.resources.get(state.resourceId)?.nodes[0] : undefined,
+  };
+}
+
+export function importAddress(primitive: Primitive): Properties | undefined {
+  if (primitive.agent !== "ocf:heartbeat:IPaddr2") return undefined;
+  const { ip, cidr_netmask: netmask, nic, ...options } = primitive.options;
+  void [netmask, nic]; // `read` fills in these two inputs.
+  return { ...importedMemberInputs(primitive), ip, options: importedValues(options) };
+}

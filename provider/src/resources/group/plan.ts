@@ -1,0 +1,90 @@
+/** Derives from the inputs of a ResourceGroup what changes in the CIB. Nothing here asks a node. */
+import type { Plan } from "../../cluster/transaction/plan";
+import { PacemakerError } from "../../common/errors";
+import { replacedId } from "../../lifecycle/replacements";
+import { asStrings } from "../../lifecycle/schema";
+import { heldElsewhere, withClone } from "../../manifest/queries";
+import { holdsWaitingForGroup, removeHolds } from "../../marks/holds";
+import type { Cib } from "../../model/cib";
+import { stagedMark } from "../../model/markNames";
+import { isAbandoned } from "../../operations/marks/abandonedGroup";
+import { restoreContainerCommands } from "../../operations/marks/restore";
+import { recordStartBlockers } from "../../operations/marks/startBlockers";
+import { takeoverNodeOf } from "../../operations/takeover";
+import { everyNodeBindings } from "../../plan/everyNode";
+import type { DeclaredGroup } from "../../plan/group";
+import { hotStandbyParts, planGroupOrHotStandby, type PreviousGroup } from "../../plan/hotStandby";
+import type { ClusterSession } from "../../session/clusterSession";
+import type { Inputs } from "./schema";
+
+export function toDeclaredGroup(inputs: Inputs): DeclaredGroup {
+  return {
+    id: inputs.resourceId,
+    members: inputs.members,
+    meta: asStrings(inputs.meta),
+    ...(inputs.requires ? { requires: inputs.requires } : {}),
+    ...(inputs.everyNode && inputs.standby !== "hot" ? { everyNode: inputs.everyNode } : {}),
+    ...(inputs.networkMembers && inputs.standby === "hot" ? { networkMembers: inputs.networkMembers } : {}),
+    ...(inputs.standby === "hot" ? { standby: inputs.standby } : {}),
+  };
+}
+
+/** Returns the declared group, with its clone and the members that are still in another group of the program. */
+export function desiredGroup(session: ClusterSession, cib: Cib, inputs: Inputs): DeclaredGroup {
+  const { resourceId: id, members } = inputs;
+  return {
+    ...withClone(session.program, cib, id, toDeclaredGroup(inputs)),
+    expected: heldElsewhere(session.program, cib, { id, members }),
+  };
+}
+
+/**
+ * Returns an empty previous declaration if a new resource may take over and change an existing group: with `adopt:
+ * "update"`, or if the group is abandoned, in which case it may have lost members. Otherwise returns undefined.
+ */
+export function adoptionBaseline(inputs: Inputs, cib: Cib) {
+  const container = inputs.standby === "hot" ? hotStandbyParts(inputs, cib).clone : cib.groups.get(inputs.resourceId);
+  return inputs.adopt === "update" || isAbandoned(container) ? { members: [], meta: {} } : undefined;
+}
+
+/** Plans the transaction that gives a group in cold standby its declared members, and starts them. */
+export function planColdGroup(
+  session: ClusterSession,
+  inputs: Inputs,
+  wanted: DeclaredGroup,
+  baseline: PreviousGroup | undefined,
+): Plan {
+  const { resourceId: id, members } = inputs;
+  const ownConstraints = [wanted, baseline].flatMap((group) => everyNodeBindings({ id, everyNode: group?.everyNode }));
+  return ({ cib }, createdInBatch) => {
+    const blockers = recordStartBlockers(session, cib, [id, ...members], createdInBatch);
+    // Members that run already cannot wait for the group's constraints.
+    const awaits = takeoverNodeOf(cib, members) === undefined ? blockers : [];
+    // The plan writes these constraints itself, also if they were lost with the group's last member.
+    session.journal.removed.forgetConstraints(ownConstraints.map((constraint) => constraint.id));
+    return [
+      ...planGroupOrHotStandby(cib, { ...wanted, awaits }, baseline, (constraint) =>
+        session.program.isDeclared(constraint),
+      ),
+      ...restoreContainerCommands(session, cib, id, replacedId(session, inputs), createdInBatch),
+      ...removeHolds(holdsWaitingForGroup(cib, id)),
+    ];
+  };
+}
+
+/**
+ * Runs `check`. If it throws a PacemakerError, the message is extended with the members that stay stopped until the
+ * group exists. A run without a preview may have created them already.
+ */
+export function withWaitingMembersInError(cib: Cib, { resourceId, members }: Inputs, check: () => void): void {
+  try {
+    check();
+  } catch (error) {
+    const waiting = members.filter((id) => cib.primitives.get(id)?.meta[stagedMark] === resourceId);
+    if (!(error instanceof PacemakerError) || waiting.length === 0) throw error;
+    throw new PacemakerError(
+      error.kind,
+      `${resourceId}: the members that were already created (${waiting.join(", ")}) stay stopped until you fix this error and run "pulumi up" again. ${error.message}`,
+    );
+  }
+}

@@ -1,0 +1,25 @@
+/** Checks a new or changed ResourceGroup against the cluster, without changing anything. */
+import { observeShared } from "../../cluster/cibReader";
+import { previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
+import type { ChangeRequest } from "../../lifecycle/resourceType";
+import { groupPreviewCommands } from "../../preview/resourcePreview";
+import { adoptionBaseline, desiredGroup, toDeclaredGroup, withWaitingMembersInError } from "./plan";
+import { checkQueuedMail } from "./postfix/checks";
+import type { Inputs } from "./schema";
+
+export async function preflightGroup({
+  session,
+  inputs,
+  previous,
+}: ChangeRequest<Inputs, Inputs | undefined>): Promise<void> {
+  const { cib, status } = await observeShared(session);
+  const previousOfSameObject = previousIfSameObject(inputs, previous);
+  await checkQueuedMail(session, { cib, status }, inputs, previousOfSameObject, previousOfSameObject?.members);
+  withWaitingMembersInError(cib, inputs, () =>
+    groupPreviewCommands(
+      withoutReplaced(cib, inputs, previous),
+      desiredGroup(session, cib, inputs),
+      previousOfSameObject ? toDeclaredGroup(previousOfSameObject) : adoptionBaseline(inputs, cib),
+    ),
+  );
+}

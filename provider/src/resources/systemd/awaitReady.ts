@@ -1,0 +1,26 @@
+/** Waits until a SystemdResource runs. */
+import { waitForMember } from "../../await/hotStandby";
+import { waitForStart } from "../../await/start";
+import { observeRecent } from "../../cluster/cibReader";
+import type { Request } from "../../lifecycle/resourceType";
+import { isInHotStandbyClone } from "../../model/hotStandby";
+import { joinOnceStarted } from "../../operations/requiredService";
+import { verifyStarted } from "../primitives/verify";
+import { unitOfAgent } from "./plan";
+import type { Inputs, UnitState } from "./schema";
+
+export async function awaitUnitReady({ session, inputs }: Request<Inputs>): Promise<Partial<UnitState>> {
+  await joinOnceStarted(session, inputs);
+  const { cib } = await observeRecent(session);
+  const agent = cib.primitives.get(inputs.resourceId)?.agent ?? "";
+  const registeredUnit = unitOfAgent(agent);
+  const { resourceId, group = resourceId } = inputs;
+  // The resource may still be in its group's hot standby clone, although it no longer declares a group.
+  if (inputs.group !== undefined || isInHotStandbyClone(cib, resourceId)) {
+    const started = await waitForMember(session, resourceId, group);
+    await verifyStarted(session, inputs, started);
+    return { registeredUnit };
+  }
+  const started = await waitForStart(session, resourceId, [resourceId]);
+  return { registeredUnit, activeNode: started?.node };
+}

@@ -1,0 +1,34 @@
+/** Deletes a SystemdResource. */
+import { observeRecent } from "../../cluster/cibReader";
+import { isBeingReplaced } from "../../lifecycle/replacements";
+import type { DeleteRequest } from "../../lifecycle/resourceType";
+import { servingNodeOf } from "../../marks/serving";
+import { prepareRemoval } from "../../operations/requiredService";
+import { findSystemdUnitName, warnOfMailLeftBehind } from "../../remotePostfix/strandedMail";
+import { deleteDeclaredPrimitive, willMemberReturn } from "../primitives/lifecycle";
+import { deleteCrashReport, planCrashReportRemoval } from "./crashReport";
+import { registeredUnitOf, toDeclaredPrimitive } from "./plan";
+import { recordAcceptedDifferences } from "./postfix/acceptedDifferences";
+import { assertDeleteStrandsNoMail } from "./postfix/checks";
+import type { State } from "./schema";
+
+export async function deleteUnit({ session, state, isRollback }: DeleteRequest<State>): Promise<void> {
+  const { resourceId } = state;
+  const { cib } = await observeRecent(session);
+  const primitive = cib.primitives.get(resourceId);
+  const unit = findSystemdUnitName(cib, resourceId) ?? "";
+  const keepsRunning = servingNodeOf(cib, resourceId) !== undefined;
+  const stopsForGood = (): boolean =>
+    primitive !== undefined && !isRollback && !keepsRunning && !isBeingReplaced(session, state);
+  if (stopsForGood()) await assertDeleteStrandsNoMail(session, state, unit);
+  const crashReport = await planCrashReportRemoval(session, state, unit);
+  const willReturn = willMemberReturn(session, state, isRollback === true);
+  await prepareRemoval(session, state, isBeingReplaced(session, state) || willReturn);
+  await deleteDeclaredPrimitive(session, toDeclaredPrimitive(state, registeredUnitOf(state)), willReturn);
+  await deleteCrashReport(session, crashReport);
+  await recordAcceptedDifferences(session, resourceId, false);
+  // A rollback restores the unit as systemd ran it before the cluster took it over.
+  const undoWarning = isRollback && (await session.journal.created.restoreUnit(resourceId));
+  if (undoWarning) session.reporter.warn(resourceId, undoWarning);
+  if (stopsForGood()) await warnOfMailLeftBehind(session, resourceId, unit);
+}

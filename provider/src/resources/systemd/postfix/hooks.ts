@@ -1,0 +1,25 @@
+/** The optional members of the SystemdResource type that exist only for Postfix. */
+import { takeEarlierIntake, warnIfServedNowhere } from "../../../await/intake";
+import type { ResourceType } from "../../../lifecycle/resourceType";
+import { hasPostfixOfUnit } from "../../../postfix/stacks";
+import type { Inputs, UnitState } from "../schema";
+import { postfixInstanceOfResource, previewStrandedMail } from "./mailQueues";
+import { warnOfPostfixSetup } from "./setup";
+
+export const postfixHooks: Pick<
+  ResourceType<Inputs, Partial<UnitState>>,
+  "isUsedByCluster" | "beforeAnyChange" | "previewWarnings"
+> = {
+  isUsedByCluster: (cib, { unit }) => hasPostfixOfUnit(cib, unit),
+
+  async beforeAnyChange({ session, needsCluster, unprovenId }) {
+    await takeEarlierIntake(session, needsCluster);
+    if (unprovenId !== undefined) session.earlierIntake.recordNotReady(unprovenId);
+  },
+
+  async previewWarnings({ session, state, mayQueryNodes }) {
+    if (postfixInstanceOfResource(state) !== undefined) await warnIfServedNowhere(session, state.resourceId);
+    await previewStrandedMail(session, state, mayQueryNodes);
+    if (mayQueryNodes) await warnOfPostfixSetup(session, state);
+  },
+};

@@ -1,0 +1,62 @@
+/** Checks a new or changed SystemdResource against the cluster, without changing anything. */
+import { observeShared } from "../../cluster/cibReader";
+import { findUnit } from "../../cluster/systemd/findUnit";
+import { ignoreWarning } from "../../common/reporter";
+import { previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
+import type { ChangeRequest } from "../../lifecycle/resourceType";
+import { checkUnitTakeover } from "../../operations/changeUnit";
+import { withoutReleasingResources } from "../../operations/handover";
+import { planPrimitive } from "../../plan/primitive";
+import { warmUpConnections } from "../../preview/warmUp";
+import { checkCrashReport, describeCrashReport } from "./crashReport";
+import { deriveChange, desiredPrimitive, isSameUnit, registrationOf, toDeclaredPrimitive } from "./plan";
+import { checkPostfix, warnOfChangedPostfix } from "./postfix/checks";
+import { assertUnitChangeStrandsNoMail } from "./postfix/mailQueues";
+import type { Inputs } from "./schema";
+import { checkServiceTakeover } from "./takeover";
+
+export async function preflightUnit({
+  session,
+  inputs,
+  previous,
+}: ChangeRequest<Inputs, Inputs | undefined>): Promise<void> {
+  if (!previous) warmUpConnections(session);
+  const observation = await observeShared(session);
+  const { cib, status } = observation;
+  const { resourceId, followWrapper } = inputs;
+  const previousOfSameObject = previousIfSameObject(inputs, previous);
+  const cibWithoutReplaced = withoutReleasingResources(session, withoutReplaced(cib, inputs, previous), inputs);
+  await assertUnitChangeStrandsNoMail(session, cib, inputs, previousOfSameObject);
+  // The create follows at once, so it can use the result of this check.
+  const isCreatedNext =
+    session.pulumi.engine?.isUpdating() === true && !cib.primitives.has(resourceId) && cibWithoutReplaced === cib;
+  // Otherwise the update reports the warnings about an unchanged unit, and those that the preview has shown.
+  const isQuiet = !isCreatedNext && ((previous && isSameUnit(inputs, previous)) || session.pulumi.previewWasShown());
+  const units = await findUnit(
+    session,
+    { cib: cibWithoutReplaced, status },
+    resourceId,
+    inputs.unit,
+    followWrapper === true,
+    isQuiet ? ignoreWarning : session.reporter.warnOnce,
+  );
+  if (isCreatedNext) session.journal.checks.recordUnit(resourceId, cib, units);
+  await checkPostfix(session, status, inputs, units.unit);
+  await checkServiceTakeover(session, cib, inputs, units);
+  await warnOfChangedPostfix(session, inputs, previous);
+  const wanted = toDeclaredPrimitive(inputs, units.unit, units.declared);
+  const { agent, baseline, isOtherUnit } = deriveChange(cibWithoutReplaced, inputs, previousOfSameObject, wanted);
+  // The result is discarded: the plan throws if there is a conflict.
+  if (!isOtherUnit) planPrimitive(cibWithoutReplaced, wanted, baseline);
+  await checkUnitTakeover({ ...observation, cib: cibWithoutReplaced }, inputs, units);
+  // The create makes this check before it changes anything.
+  if (isCreatedNext && !previous) return;
+  const crashReport = await checkCrashReport(
+    session,
+    inputs,
+    previousOfSameObject,
+    registrationOf(agent, desiredPrimitive(inputs, previousOfSameObject, units), units.unit),
+    session.pulumi.previewWasShown() ? ignoreWarning : session.reporter.warnOnce,
+  );
+  if (!session.pulumi.previewWasShown()) describeCrashReport(crashReport);
+}

@@ -1,0 +1,38 @@
+/** Reads a SystemdResource from the cluster, for a refresh or an import. */
+import { observeShared } from "../../cluster/cibReader";
+import type { StateRequest } from "../../lifecycle/resourceType";
+import type { Properties } from "../../manifest/inputs";
+import type { Primitive } from "../../model/cib";
+import { shortUnitName } from "../../model/unit";
+import { readMonitorInterval, readTimeouts } from "../../plan/operations";
+import { readMetaState } from "../../plan/primitive";
+import { importedMemberInputs } from "../primitives/importedInputs";
+import { unitOfAgent } from "./plan";
+import { refreshPostfix } from "./postfix/refresh";
+import type { State } from "./schema";
+import { readUnitDrift } from "./unitDrift";
+
+export async function readUnit({ session, state }: StateRequest<State>): Promise<State | undefined> {
+  const { cib, status } = await observeShared(session);
+  const primitive = cib.primitives.get(state.resourceId);
+  if (!primitive?.agent.startsWith("systemd:")) return undefined;
+  const registeredUnit = unitOfAgent(primitive.agent);
+  const postfixOutputs = await refreshPostfix(session, state, status);
+  return {
+    ...state,
+    ...postfixOutputs,
+    drift: await readUnitDrift(session, status, { ...state, registeredUnit }),
+    unit: registeredUnit === state.registeredUnit ? state.unit : registeredUnit,
+    registeredUnit,
+    monitorInterval: readMonitorInterval(primitive, state.monitorInterval),
+    timeouts: readTimeouts(primitive, state.timeouts),
+    ...readMetaState(primitive, state),
+    activeNode: state.group === undefined ? status.resources.get(state.resourceId)?.nodes[0] : undefined,
+  };
+}
+
+export function importUnit(primitive: Primitive): Properties | undefined {
+  if (!primitive.agent.startsWith("systemd:")) return undefined;
+  const unit = shortUnitName(primitive.agent.slice("systemd:".length));
+  return { ...importedMemberInputs(primitive), unit };
+}

@@ -1,0 +1,39 @@
+/** Decides whether the unit of a new SystemdResource runs already, and is taken over on its node without a stop. */
+import type { UnitOnNodes } from "../../cluster/systemd/findUnit";
+import { findNodeOfNewGroup } from "../../lifecycle/servingNode";
+import { servingNodeOf } from "../../marks/serving";
+import type { Cib } from "../../model/cib";
+import type { ClusterSession } from "../../session/clusterSession";
+import { previewTakeover, type NewResource } from "../primitives/takeover";
+import { assertSamePostfix } from "./postfix/setup";
+
+/** Returns the node that runs the unit of a new group member, and has an address of that group. */
+export async function findServiceNode(
+  session: ClusterSession,
+  cib: Cib,
+  { resourceId, group }: NewResource,
+  { unit, starters }: UnitOnNodes,
+): Promise<string | undefined> {
+  if (cib.primitives.has(resourceId) || group === undefined) return servingNodeOf(cib, resourceId);
+  const running = [...starters].filter(([, units]) => units.some(({ name, isActive }) => name === unit && isActive));
+  const addressNode = running.length > 0 ? await findNodeOfNewGroup(session, group) : undefined;
+  return running.some(([{ node }]) => node === addressNode) ? addressNode : undefined;
+}
+
+/** @throws PacemakerError (conflict) if the service is taken over, and another node would treat mail differently. */
+export async function checkServiceTakeover(
+  session: ClusterSession,
+  cib: Cib,
+  service: NewResource & Parameters<typeof assertSamePostfix>[1],
+  units: UnitOnNodes,
+): Promise<void> {
+  const node = await findServiceNode(session, cib, service, units);
+  if (node === undefined) return;
+  await assertSamePostfix(session, service, node);
+  previewTakeover(session, service.resourceId, `${units.unit} serves on ${node} already`);
+}
+
+/** Returns the units without those of the node that serves. They stay enabled until the takeover is complete. */
+export function withoutNode(units: UnitOnNodes, servingNode: string | undefined): UnitOnNodes {
+  return { ...units, starters: new Map([...units.starters].filter(([{ node }]) => node !== servingNode)) };
+}
