@@ -82,7 +82,7 @@ export function drainInputs(service: string): StackAgentInputs {
   return inputsOf(service, "drain", "10s", {});
 }
 
-/** This meta attribute of the task "drain" names the stack's network members. stackAgents/ties.py reads it too. */
+/** This meta attribute of the task "drain" names the stack's network members. pacemaker/ties.py reads it too. */
 const networkAttribute = "network-members";
 
 export function drainMeta(networkMembers: readonly string[]): Values | undefined {

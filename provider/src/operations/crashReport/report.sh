@@ -1,6 +1,6 @@
 #!/bin/sh
 # systemd runs this as ExecStopPost of a unit. Its arguments are the id of the resource and the full name of the unit.
-# The installed script begins with the function of pcs/onFail.sh.
+# The installed script begins with the function of python/pulumi_pacemaker/shell/onFail.sh.
 set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
 resource=$1
