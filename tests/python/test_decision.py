@@ -1,94 +1,11 @@
 """The times and the limits of the decision, which the simulation leaves out. The node is "a"."""
 
 import pytest
+from scene import CABLE, DOVECOT, HANG, HELD, NO_ROUTE, QUEUE, SILENT, SOUND, STRAY, TABLE, VANISHED, Scene
 
 from pulumi_pacemaker.decision.actions import Do
-from pulumi_pacemaker.decision.decide import Memory, decide
-from pulumi_pacemaker.decision.facts import Address, Attempt, Facts, Fault, Node, Settings
-from pulumi_pacemaker.decision.grades import INTAKE, skips_grace
+from pulumi_pacemaker.decision.decide import Memory
 from pulumi_pacemaker.decision.situation import situation_of
-from pulumi_pacemaker.network.attachment import Attachment
-
-HANG = Fault("no greeting")
-QUEUE = Fault("full", INTAKE, ("queue",), is_in_queue=True, is_in_postfix=False)
-TABLE = Fault("missing", INTAKE, ("table",), ("table",), is_in_postfix=False)
-DOVECOT = Fault("hung", INTAKE, is_in_postfix=False, hung=("dovecot",))
-
-SOUND = Attachment(interface="eth1")
-CABLE, SILENT = SOUND._replace(fault="no-carrier"), SOUND._replace(fault="silent")
-NO_ROUTE = SOUND._replace(fault="no-route", lost=["10.0.0.0/8"], loss="other")
-HELD = Address("192.0.2.25", "ip", is_held=True, is_placed=True)
-
-FIELDS = {
-    Do.SET_VERDICT: "verdict",
-    Do.SET_GRADE: "grade",
-    Do.SET_REASON: "reason",
-    Do.SET_LASTING_BAN: "has_lasting_ban",
-}
-
-
-class Scene:
-    """The writes of "a" arrive at once. The other nodes change only when the test says so."""
-
-    def __init__(self, is_hot=False, names="ab"):
-        self.is_hot, self.holder, self.order, self.now = is_hot, "a", "", 1000
-        self.nodes = {one: Node(one, "passed" * is_hot, report={"ip": SOUND}) for one in names}
-        self.memory = Memory()
-
-    def set(self, name, **fields):
-        self.nodes[name] = self.nodes[name]._replace(**fields)
-
-    def move(self, holder, verdict=""):
-        self.holder = holder
-        self.set("b", verdict=verdict)
-
-    def facts(self, network=SOUND, **fields):
-        own, *peers = [one._replace(runs_postfix=self.is_hot or self.holder == one.name) for one in self.nodes.values()]
-        order = self.order or self.holder + "abc"
-        facts = Facts(
-            Settings("mx", "ip", 4, 1, 2, True, True),
-            self.now,
-            own,
-            tuple(peers),
-            lambda allowed: next((one for one in order if one in allowed), ""),
-            self.holder,
-            self.is_hot,
-            "running" if own.runs_postfix else "stopped",
-            report=network and {"ip": network},
-        )
-        return facts._replace(**fields)
-
-    def step(self, seconds=1, **fields):
-        """Returns the new verdict, if any, and the actions that are no writes."""
-        self.now += seconds
-        self.decision = decide(self.facts(**fields), self.memory, self.now)
-        self.memory, words = self.decision.memory, []
-        for kind, subject, _, value in self.decision.actions:
-            if kind not in FIELDS:
-                words.append(f"{kind.name} {subject}")
-            elif subject == "a":
-                typed = {Do.SET_GRADE: int(value) if value.isdigit() else None, Do.SET_LASTING_BAN: bool(value)}
-                self.set("a", **{FIELDS[kind]: typed.get(kind, value)})
-                words += [value or "cleared"] * (kind is Do.SET_VERDICT)
-        return ", ".join(words)
-
-    def attempts(self, *faults, seconds=3):
-        if self.memory == Memory():
-            self.step()
-        events = [self.step(seconds, attempt=Attempt(self.now + seconds, one)) for one in faults]
-        return ", ".join(filter(None, events))
-
-    def banned_seconds(self, seconds, own, other=SOUND):
-        self.set("b", report=other and {"ip": other})
-        count = 0
-        for _ in range(seconds):
-            self.step(network=own)
-            if self.nodes["a"].verdict == "banned":
-                count, self.holder = count + 1, "b"
-        return count
-
-    def skips_grace(self):
-        return skips_grace(self.nodes["a"].verdict, self.nodes["a"].grade)
 
 
 def test_hot_a_node_is_banned_until_it_passes_and_is_restarted_every_ten_minutes():
@@ -300,9 +217,6 @@ def test_the_address_is_announced_each_second_until_30_seconds_after_the_fencing
     assert [second for second, action in enumerate(steps) if action] == [*range(129)]
 
 
-VANISHED, STRAY = HELD._replace(is_held=False), HELD._replace(is_placed=False, runs_elsewhere=True)
-
-
 @pytest.mark.parametrize(
     "address, action",
     [(VANISHED, "RESTART ip"), (VANISHED._replace(is_changing=True), ""), (STRAY, "REMOVE 192.0.2.25")],
@@ -317,3 +231,27 @@ def test_a_repair_waits_two_seconds(address, action):
 def test_nothing_is_announced_removed_or_failed_without_pacemaker(address, fields):
     scene = Scene()
     assert {scene.step(addresses=(address,), network=CABLE, **fields) for _ in range(5)} == {""}
+
+
+def test_only_the_deletion_of_a_pass_makes_an_attempt_void_and_only_one_that_has_passed():
+    scene = Scene(is_hot=True)
+    scene.attempts(None, None)
+    scene.set("a", verdict="")
+    assert scene.attempts(HANG) == "failing"
+    scene.set("a", verdict="")
+    assert scene.attempts(None) == "passed"
+
+
+def test_a_node_is_failing_until_a_further_attempt_confirms_a_fault_that_nodes_can_share():
+    scene = Scene()
+    scene.set("b", findings={"configuration"})
+    assert [scene.attempts(TABLE) for _ in range(3)] == ["failing", "", "banned"]
+
+
+def test_a_ban_that_is_only_held_has_a_reason_which_ends_with_it():
+    scene = Scene()
+    scene.banned_seconds(5, CABLE)
+    scene.banned_seconds(1, SOUND)
+    assert scene.nodes["a"].reason == "doubted: the network has failed here"
+    scene.set("b", verdict="failed")
+    assert scene.step() == "cleared" and scene.nodes["a"].reason == ""

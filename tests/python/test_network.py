@@ -6,7 +6,7 @@ from unittest.mock import patch
 
 import pytest
 
-from pulumi_pacemaker.decision.grades import DOUBTED, LINK, LOST, REMOTE
+from pulumi_pacemaker.decision.grades import Grade
 from pulumi_pacemaker.decision.reach import grade_network
 from pulumi_pacemaker.network import attachment, kernel, sensor
 from pulumi_pacemaker.network.attachment import Attachment
@@ -100,11 +100,11 @@ class SensorTest(unittest.TestCase):
         self.alive.add(SECOND)
         self.assertEqual(self.fault([SUBNET, DEFAULT, BRANCH], BRANCH_PEER, addresses=ACTIVE), "")
         self.assertEqual(self.fault([SUBNET, DEFAULT], BRANCH_PEER, addresses=ACTIVE), "no-route")
-        self.assertEqual(self.grade(BRANCH_PEER), LOST)
+        self.assertEqual(self.grade(BRANCH_PEER), Grade.LOST)
 
     def test_a_route_that_another_node_has_got_is_no_loss_for_the_active_node(self):
         self.fault([SUBNET, DEFAULT], BRANCH_PEER, addresses=ACTIVE)
-        self.assertEqual(self.grade(BRANCH_PEER), DOUBTED)
+        self.assertEqual(self.grade(BRANCH_PEER), Grade.DOUBTED)
 
     def test_a_route_whose_gateway_has_never_answered_is_not_missed(self):
         self.assertEqual(self.fault([SUBNET, DEFAULT], BRANCH_PEER._replace(unheard=[SECOND])), "")
@@ -112,33 +112,35 @@ class SensorTest(unittest.TestCase):
     def test_a_second_gateway_does_not_hide_the_death_of_the_default_one(self):
         self.alive = {SECOND}
         self.assertEqual(self.fault([SUBNET, DEFAULT, BRANCH], BRANCH_PEER), "no-gateway")
-        self.assertEqual(self.grade(BRANCH_PEER), REMOTE)
-        self.assertEqual(self.grade(BRANCH_PEER._replace(mute=[GATEWAY])), DOUBTED)
+        self.assertEqual(self.grade(BRANCH_PEER), Grade.REMOTE)
+        self.assertEqual(self.grade(BRANCH_PEER._replace(mute=[GATEWAY])), Grade.DOUBTED)
 
     def test_a_dead_static_route_is_only_a_doubt(self):
         self.assertEqual(self.fault([SUBNET, BRANCH], FLAT_PEER), "no-gateway")
-        self.assertEqual(self.grade(FLAT_PEER), DOUBTED)
+        self.assertEqual(self.grade(FLAT_PEER), Grade.DOUBTED)
 
     def test_a_node_fails_only_for_a_default_route_that_it_has_had(self):
         self.fault([SUBNET], ROUTED_PEER)
-        self.assertEqual(self.grade(ROUTED_PEER), LOST)
+        self.assertEqual(self.grade(ROUTED_PEER), Grade.LOST)
         self.fault([SUBNET, DEFAULT], ROUTED_PEER)
         self.fault([SUBNET], ROUTED_PEER)
-        self.assertEqual(self.grade(ROUTED_PEER), REMOTE)
+        self.assertEqual(self.grade(ROUTED_PEER), Grade.REMOTE)
         self.fault([SUBNET], FLAT_PEER)
         self.fault([SUBNET], ROUTED_PEER)
-        self.assertEqual(self.grade(ROUTED_PEER), LOST)
+        self.assertEqual(self.grade(ROUTED_PEER), Grade.LOST)
 
     def test_a_node_without_the_route_is_not_better_while_the_router_is_away(self):
         active = FLAT_PEER._replace(fault="no-gateway", gateways=[SECOND], routes=[BRANCH.destination], mute=[SECOND])
         self.fault([SUBNET, Route("0.0.0.0/0", "eth0", "192.0.2.1", "")], active)
-        self.assertEqual(self.grade(active), LOST)
-        self.assertEqual(grade_network({ADDRESS: active}, [self.sensor.report()]).grade, DOUBTED)
+        self.assertEqual(self.grade(active), Grade.LOST)
+        self.assertEqual(grade_network({ADDRESS: active}, [self.sensor.report()]).grade, Grade.DOUBTED)
 
     def test_a_node_with_nothing_to_test_proves_no_dead_port(self):
         self.alive.clear()
         self.fault([SUBNET], FLAT_PEER)
-        self.assertEqual([self.grade(FLAT_PEER), self.grade(FLAT_PEER._replace(is_untested=True))], [LINK, DOUBTED])
+        self.assertEqual(
+            [self.grade(FLAT_PEER), self.grade(FLAT_PEER._replace(is_untested=True))], [Grade.LINK, Grade.DOUBTED]
+        )
 
 
 @pytest.mark.parametrize("name, holder", [("lom1", "lom1"), ("lo", ""), ("lo0", ""), ("dummy0", "")])

@@ -1,6 +1,7 @@
 """Explores the states of small clusters. simulation/exploration.py has the promises, and tests/README.md the bounds."""
 
 import gc
+from types import SimpleNamespace
 
 import pytest
 from simulation.agent import Setup
@@ -9,9 +10,10 @@ from simulation.faults import KEPT_OUT
 
 from pulumi_pacemaker.decision import reach, situation
 from pulumi_pacemaker.decision.facts import Settings
-from pulumi_pacemaker.decision.grades import DOUBTED, GREETING, REMOTE, combined
+from pulumi_pacemaker.decision.grades import Grade, combined
 
 SLOW = ("hidden", "table", "queue", "submission")
+LOST_AS_REMOTE = SimpleNamespace(**{**Grade.__members__, "LOST": Grade.REMOTE})
 
 each_standby = pytest.mark.parametrize("is_hot", [False, True], ids=["cold", "hot"])
 each_placement = pytest.mark.parametrize("has_preference", [False, True], ids=["sticky", "preferred"])
@@ -53,7 +55,7 @@ def test_three_nodes_with_two_faults_in_one_order_of_the_reactions(is_hot, has_p
 
 
 def with_doubt_as_failure(published, network, files):
-    return combined(published, GREETING if network == DOUBTED else network, files)
+    return combined(published, Grade.GREETING if network == Grade.DOUBTED else network, files)
 
 
 @each_standby
@@ -69,7 +71,9 @@ def with_doubt_as_failure(published, network, files):
             id="a dead route cuts a standby off",
         ),
         pytest.param(Settings, "fresh_seconds", lambda _: 487, ["corosync"], 2, id="the watcher outlives Pacemaker"),
-        pytest.param(reach, "LOST", REMOTE, ["unused route"], 1, id="any lost route moves the address at once"),
+        pytest.param(
+            reach, "Grade", LOST_AS_REMOTE, ["unused route"], 1, id="any lost route moves the address at once"
+        ),
     ],
 )
 def test_a_wrong_rule_is_found(monkeypatch, is_hot, owner, name, value, kinds, promise):

@@ -1,14 +1,17 @@
 """One simulated node. Its clock stands at zero, and a delay ends when the cluster sets its end to zero."""
 
 import math
+from functools import reduce
 from typing import Any, FrozenSet, NamedTuple, Optional
 
 from pulumi_pacemaker.decision.actions import Do
 from pulumi_pacemaker.decision.bans import FIRST_HOLD_SECONDS
 from pulumi_pacemaker.decision.decide import Memory, decide
-from pulumi_pacemaker.decision.facts import Address, Attempt, Facts, Node, Settings
+from pulumi_pacemaker.decision.evidence import History, State
+from pulumi_pacemaker.decision.facts import Address, Attempt, Facts, Node, Role, Settings
 from pulumi_pacemaker.decision.grades import fails
 from pulumi_pacemaker.decision.situation import situation_of
+from pulumi_pacemaker.decision.verdicts import Verdict
 from simulation.faults import fault_found, report_of, sense_network
 
 NAMES = "abc"
@@ -18,7 +21,7 @@ TIMERS = [
     ("delays", "patient_until"),
     ("inquiry", "fresh_until"),
     ("inquiry", "answers_by"),
-    ("evidence", "retry_at"),
+    ("evidence", "probation", "retry_at"),
     ("evidence", "restart_at"),
 ]
 
@@ -80,7 +83,7 @@ def facts_of(setup, entries, holder, number, sensed):
     nodes = {
         one: Node(
             NAMES[one],
-            entry.verdict or entry.lasting_ban,
+            Verdict(entry.verdict or entry.lasting_ban),
             entry.grade,
             report=report_of(entry.sensed) if entry.sensed and setup.tests_network else None,
             findings=entry.findings,
@@ -100,7 +103,7 @@ def facts_of(setup, entries, holder, number, sensed):
         lambda names: name_of(place(setup, entries, holder, map(NAMES.index, names))),
         name_of(holder),
         setup.is_hot,
-        role="running" if own.runs_postfix else "stopped" if is_inspected else "",
+        role=Role.RUNNING if own.runs_postfix else Role.STOPPED if is_inspected else Role.NONE,
         report=sensed and report_of(sensed),
         crashed=("mx",) * entries[number].is_stopped,
     )
@@ -122,7 +125,10 @@ def without_counters(memory, facts):
     hold = delays.held_until and (math.inf if fails(situation_of(facts).network.grade) else FIRST_HOLD_SECONDS)
     return Memory(
         memory.verdict,
-        evidence=evidence._replace(retries=0, recovered_at=None, misses=0 if evidence.has_failed else evidence.misses),
+        evidence=evidence._replace(
+            history=History(evidence.history.has_served),
+            misses=0 if evidence.state is State.FAILED else evidence.misses,
+        ),
         inquiry=memory.inquiry,
         delays=delays._replace(
             hold_seconds=0, steady_at=None, was_shared=False, held_until=hold, settled_at=delays.settled_at and 1
@@ -141,11 +147,15 @@ def after_step(setup, entries, holder, number, agent, is_attempt):
     if is_attempt:
         is_asked = any(one.needs_findings for index, one in enumerate(entries) if index != number)
         findings = agent.faults & {"table"} if is_asked else None
-        if facts.role:
+        if facts.role is not Role.NONE:
             facts = facts._replace(attempt=Attempt(0, fault_found(agent.faults, facts.role, setup.tests_intake)))
     decision = decide(facts, agent.memory, 0)
     fault = decision.memory.evidence.fault
-    asks = bool(fault and fault.marks) and facts.own.runs_postfix and decision.memory.verdict in ("failing", "failed")
+    asks = (
+        bool(fault and fault.marks)
+        and facts.own.runs_postfix
+        and decision.memory.verdict in (Verdict.FAILING, Verdict.FAILED)
+    )
     writes = [
         *[(number, "needs_findings", asks)] * (asks != entry.needs_findings),
         *[(number, "sensed", sensed)] * (sensed != entry.sensed),
@@ -162,9 +172,13 @@ def orphan_announces(setup):
     return setup.tests_network and any(one.kind is Do.ANNOUNCE for one in decide(facts, Memory(), 0).actions)
 
 
+def with_zero(fields, path):
+    name, *rest = path
+    return fields._replace(**{name: with_zero(getattr(fields, name), rest) if rest else 0})
+
+
 def expiries(agent):
     """For each delay that is running: its name, and the agent at its end."""
-    for part, name in TIMERS:
-        fields = getattr(agent.memory, part)
-        if 0 < (getattr(fields, name) or 0) < math.inf:
-            yield name, agent._replace(memory=agent.memory._replace(**{part: fields._replace(**{name: 0})}))
+    for path in TIMERS:
+        if 0 < (reduce(getattr, path, agent.memory) or 0) < math.inf:
+            yield path[-1], agent._replace(memory=with_zero(agent.memory, path))

@@ -4,6 +4,7 @@ from functools import lru_cache
 from typing import Any, Dict, List, NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.decision.grades import skips_grace
+from pulumi_pacemaker.decision.verdicts import Verdict
 from simulation.agent import NAMES, Agent, Entry, after_step, expiries, orphan_announces, place, runs_postfix
 from simulation.faults import CLIENTS, served_despite
 
@@ -115,7 +116,7 @@ class Cluster:
         if holder is None or self.target(cib, holder) == holder or self.values[agents[holder]].is_blamed:
             return False
         entry = self.values[cib][holder]
-        return entry.is_stopped or skips_grace(entry.verdict, entry.grade)
+        return entry.is_stopped or skips_grace(Verdict(entry.verdict), entry.grade)
 
     def forgiven(self, state):
         """A sensor needs a moment to see that a fault is over. That of a stopped Postfix needs its next start."""

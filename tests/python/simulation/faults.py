@@ -2,8 +2,8 @@
 
 from functools import lru_cache
 
-from pulumi_pacemaker.decision.facts import Fault
-from pulumi_pacemaker.decision.grades import INTAKE, PORT
+from pulumi_pacemaker.decision.facts import Fault, Role
+from pulumi_pacemaker.decision.grades import Grade
 from pulumi_pacemaker.network.attachment import Attachment
 
 CLIENTS = frozenset(
@@ -41,10 +41,10 @@ OF_NETWORK = frozenset([*ROUTES, "cable", "switch port", "dead VPN"])
 FOUND = [
     ("hang", Fault("no greeting")),
     ("hidden", Fault("no greeting")),
-    ("queue", Fault("full", INTAKE, causes=("queue",), is_in_queue=True, is_in_postfix=False)),
-    ("table", Fault("missing", INTAKE, causes=("table",), marks=("table",), is_in_postfix=False)),
-    ("unbuilt table", Fault("missing", INTAKE, causes=("unbuilt table",), is_in_postfix=False)),
-    ("submission", Fault("refused", PORT)),
+    ("queue", Fault("full", Grade.INTAKE, causes=("queue",), is_in_queue=True, is_in_postfix=False)),
+    ("table", Fault("missing", Grade.INTAKE, causes=("table",), marks=("table",), is_in_postfix=False)),
+    ("unbuilt table", Fault("missing", Grade.INTAKE, causes=("unbuilt table",), is_in_postfix=False)),
+    ("submission", Fault("refused", Grade.PORT)),
 ]
 
 
@@ -54,7 +54,7 @@ def served_despite(faults):
 
 
 def fault_found(faults, role, tests_intake):
-    if role == "stopped":
+    if role is Role.STOPPED:
         visible = {"queue", "table", "unbuilt table"}
     else:
         visible = {"hang", "hidden", *(["queue", "table", "submission"] if tests_intake else [])}

@@ -6,6 +6,7 @@ import time
 from pulumi_pacemaker.check import recovery
 from pulumi_pacemaker.decision.actions import Action, Do
 from pulumi_pacemaker.decision.facts import Facts
+from pulumi_pacemaker.decision.verdicts import Verdict
 from pulumi_pacemaker.network import kernel
 from pulumi_pacemaker.network.attachment import holder_of
 from pulumi_pacemaker.pacemaker import cluster
@@ -20,9 +21,9 @@ def carry_out(action: Action, check: str, facts: Facts) -> None:
     node, address = facts.own.name, facts.settings.address
     if kind is Do.SET_VERDICT:
         cluster.publish(check, subject, value)
-        if value == "banned":
+        if value == Verdict.BANNED.value:
             syslog.syslog(syslog.LOG_ERR, f"banning {address} from this node ({reason})")
-        elif subject == node and facts.own.verdict == "banned":
+        elif subject == node and facts.own.verdict is Verdict.BANNED:
             syslog.syslog(syslog.LOG_NOTICE, f"{address} may run on this node again: {reason}")
     elif kind is Do.SET_LASTING_BAN:
         cluster.publish_permanently(check, subject, value)

@@ -9,8 +9,8 @@ from pulumi_pacemaker.check import comparison, recovery
 from pulumi_pacemaker.check.notes import Notes
 from pulumi_pacemaker.check.probe import Problem, probe
 from pulumi_pacemaker.check.step import Stepper
-from pulumi_pacemaker.decision.evidence import Evidence
-from pulumi_pacemaker.decision.facts import Attempt, Fault
+from pulumi_pacemaker.decision.evidence import Evidence, State
+from pulumi_pacemaker.decision.facts import Attempt, Fault, Role
 from pulumi_pacemaker.intake.ports import is_open
 from pulumi_pacemaker.intake.visit import Request
 from pulumi_pacemaker.pacemaker import companions
@@ -31,8 +31,8 @@ class Attempts:
     def unit(self) -> str:
         return self.stepper.status.unit_of(self.settings.service)
 
-    def role(self) -> str:
-        """Returns nothing while the check waits for a resource that runs with Postfix."""
+    def role(self) -> Role:
+        """Nothing can be tested while the check waits for a resource that runs with Postfix."""
         status, node, service = self.stepper.status, self.node, self.settings.service
         others = companions.find(status.cib, service)
         is_running = node in status.running
@@ -43,33 +43,34 @@ class Attempts:
         if awaited:
             syslog.syslog(syslog.LOG_INFO, f"the check of {service} waits for {', '.join(sorted(awaited))}")
         if is_running:
-            return "" if awaited else "running"
+            return Role.NONE if awaited else Role.RUNNING
         if not self.settings.tests_intake or status.is_cloned or not status.running:
-            return ""
+            return Role.NONE
         clones = filter(status.is_in_clone, others)
-        return "stopped" if all(companions.is_ready(status, one, node) for one in clones) else ""
+        return Role.STOPPED if all(companions.is_ready(status, one, node) for one in clones) else Role.NONE
 
-    def request(self, role: str) -> Request:
+    def request(self, role: Role) -> Request:
         mounts, seconds = companions.mounts(self.stepper.status, self.settings.service), self.settings.timeout
-        return Request(option("ip"), int(option("port")), role, mounts, [self.unit()], seconds, seconds)._replace(
+        request = Request(option("ip"), int(option("port")), role.value, mounts, [self.unit()], seconds, seconds)
+        return request._replace(
             needs_mail=self.settings.tests_intake, master_copy=str(state_folder() / f"{self.stepper.check}.master")
         )
 
-    def declared_ports(self, role: str) -> List[int]:
+    def declared_ports(self, role: Role) -> List[int]:
         """A port may belong to another member of the group. `healthCheckMeta` in model/healthCheck.ts has the name."""
         declared = self.stepper.status.meta(self.stepper.check, "listening-ports")
-        return list(map(int, re.findall(r"\d+", declared))) if role == "running" and self.is_group_complete else []
+        return list(map(int, re.findall(r"\d+", declared))) if role is Role.RUNNING and self.is_group_complete else []
 
-    def make(self, role: str, evidence: Evidence, due: float) -> Attempt:
+    def make(self, role: Role, evidence: Evidence, due: float) -> Attempt:
         began, request, declared = time.monotonic(), self.request(role), self.declared_ports(role)
         # An update may declare a port before Postfix gets it, so only a port that has been open can fail.
         known = self.notes.facts.get("ports", [])
-        wanted = dict.fromkeys([request.port, *declared] if role == "running" else [])
+        wanted = dict.fromkeys([request.port, *declared] if role is Role.RUNNING else [])
         opened = [one for one in wanted if one in known or is_open(request.address, one)]
-        if role == "running" and self.is_group_complete:
+        if role is Role.RUNNING and self.is_group_complete:
             self.notes.facts["ports"] = opened
         # A node that fails deletes the passes of the others, so the pass to which the address moves is thorough.
-        is_thorough = self.notes.is_due("thorough", THOROUGH_SECONDS if evidence.has_passed else 0)
+        is_thorough = self.notes.is_due("thorough", THOROUGH_SECONDS if evidence.state is State.PASSED else 0)
         is_retry = evidence.fault is not None or evidence.misses > 0
         request = request._replace(ports=opened, is_thorough=is_thorough, is_retry=is_retry, is_quiet=not is_retry)
         request = request._replace(is_repeated=not is_retry and self.settings.failures > 1)
@@ -80,7 +81,7 @@ class Attempts:
         return Attempt(began, self.fault_of(problem, request) if problem else None, printable("; ".join(doubts)))
 
     def fault_of(self, problem: Problem, request: Request) -> Fault:
-        is_compared = request.role == "running" and self.may_be_shared(problem)
+        is_compared = Role(request.role) is Role.RUNNING and self.may_be_shared(problem)
         return Fault(
             printable(problem.reason),
             problem.grade,
@@ -105,7 +106,7 @@ class Attempts:
         return any(one.part in ("table", "port") or not self.stepper.status.is_cloned for one in problem.shareable)
 
     def findings(self) -> str:
-        role = "running" if self.node in self.stepper.status.running else "stopped"
+        role = Role.RUNNING if self.node in self.stepper.status.running else Role.STOPPED
         return comparison.findings_of(self.request(role), self.unit())
 
 

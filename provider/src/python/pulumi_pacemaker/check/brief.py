@@ -4,6 +4,7 @@ import ipaddress
 import json
 from typing import Dict, List, NamedTuple
 
+from pulumi_pacemaker.decision.verdicts import Verdict
 from pulumi_pacemaker.network.attachment import Report, Scope, is_unannounced, report_from
 from pulumi_pacemaker.pacemaker import cluster, companions
 
@@ -56,7 +57,7 @@ def read_brief(status: cluster.Status, check: str, service: str, node: str) -> B
         [address for address, resource in ids.items() if node in status.running_nodes(resource)],
         [address for address, resource in ids.items() if status.fail_counts(resource, node)],
         status.online == status.nodes,
-        status.attributes(node).get(check) == "banned",
+        status.attributes(node).get(check) == Verdict.BANNED.value,
     )
 
 

@@ -10,9 +10,11 @@ from pulumi_pacemaker.check.notes import Notes
 from pulumi_pacemaker.check.step import Stepper
 from pulumi_pacemaker.check.watching import Watching
 from pulumi_pacemaker.decision.decide import Decision
-from pulumi_pacemaker.decision.facts import Attempt, Facts
-from pulumi_pacemaker.decision.grades import GREETING
+from pulumi_pacemaker.decision.evidence import State
+from pulumi_pacemaker.decision.facts import Attempt, Facts, Role
+from pulumi_pacemaker.decision.grades import Grade
 from pulumi_pacemaker.decision.situation import situation_of
+from pulumi_pacemaker.decision.verdicts import Verdict
 from pulumi_pacemaker.pacemaker import cluster
 from pulumi_pacemaker.pacemaker.ocf import state_folder
 from pulumi_pacemaker.postfix.instance import folder_of
@@ -45,7 +47,7 @@ class Monitor:
             decision = self.stepper.step(lambda facts: self.sense(facts)._replace(crashed=self.crashed()))
             error = self.watching.keep_up(self.stepper.brief)
             decision = self.test(decision)
-            if self.settings.tests_intake and decision.memory.evidence.has_passed:
+            if self.settings.tests_intake and decision.memory.evidence.state is State.PASSED:
                 status, service, timeout = self.stepper.status, self.settings.service, self.settings.timeout
                 unblock.review_deliveries(status, service, self.node, self.notes, timeout, self.cache)
             self.publish_findings()
@@ -67,11 +69,11 @@ class Monitor:
         started = time.monotonic()
         for number in range(1, self.settings.failures + 2):
             role = self.stepper.facts.role
-            if not role:
+            if role is Role.NONE:
                 break
             due = started + (number - 1) * self.settings.timeout
             # A refused connection fails at once. The attempts must not all fall into one short restart.
-            if role == "running" and time.monotonic() < due:
+            if role is Role.RUNNING and time.monotonic() < due:
                 self.prepare_move()
                 sleep_until(due)
                 # Postfix may have been stopped meanwhile, or a service that it needs.
@@ -79,7 +81,7 @@ class Monitor:
                 if self.stepper.facts.role != role:
                     break
             attempt = self.attempts.make(role, decision.memory.evidence, due)
-            if attempt.fault and role == "running" and number == self.settings.failures:
+            if attempt.fault and role is Role.RUNNING and number == self.settings.failures:
                 sleep_until(due + self.settings.timeout)
             decision = self.hand_over(attempt, role)
             while decision.is_waiting and not decision.needs_attempt:
@@ -93,9 +95,9 @@ class Monitor:
     def prepare_move(self) -> None:
         """Asks the scheduler what the decision will most likely ask, so that clients need not wait for the answer."""
         situation = situation_of(self.stepper.facts)
-        situation.could_serve(situation.rivals(GREETING))
+        situation.could_serve(situation.rivals(Grade.GREETING))
 
-    def hand_over(self, attempt: Attempt, role: str) -> Decision:
+    def hand_over(self, attempt: Attempt, role: Role) -> Decision:
         is_routine = not attempt.fault and time.monotonic() < self.stepper.facts.read_at + PROMPT_SECONDS
 
         def sense(facts: Facts) -> Facts:
@@ -108,10 +110,10 @@ class Monitor:
     def publish_findings(self, is_lazy: bool = False) -> None:
         """With `is_lazy`, findings that are published already are not renewed."""
         facts, name = self.stepper.facts, comparison.attribute_of(self.check)
-        is_asked = any(one.runs_postfix and one.verdict in ("failing", "failed") for one in facts.peers)
+        is_asked = any(one.runs_postfix and one.verdict in (Verdict.FAILING, Verdict.FAILED) for one in facts.peers)
         published = self.stepper.status.attributes(self.node).get(name, "")
         # A write would interrupt the transition that moves the address.
-        is_moving = not facts.holder or any(one.name == facts.holder and one.verdict == "banned" for one in facts.peers)
+        is_moving = not facts.holder or facts.is_held_by_peer_with(Verdict.BANNED)
         if published and (is_lazy or (is_moving and not is_asked)):
             return
         findings = self.attempts.findings() if is_asked else ""

@@ -9,6 +9,7 @@ from pulumi_pacemaker.check import comparison
 from pulumi_pacemaker.check.brief import Brief, read_brief
 from pulumi_pacemaker.decision.facts import Facts, Node, Settings
 from pulumi_pacemaker.decision.grades import read_grade
+from pulumi_pacemaker.decision.verdicts import Verdict, read_verdict
 from pulumi_pacemaker.pacemaker import cluster
 from pulumi_pacemaker.pacemaker.ocf import option, seconds
 
@@ -37,12 +38,12 @@ def read_facts(status: cluster.Status, check: str, node: str, settings: Settings
         findings = attributes.get(comparison.attribute_of(check))
         return Node(
             name,
-            verdict=attributes.get(check) or permanent.get(check, ""),
+            verdict=read_verdict(attributes.get(check) or permanent.get(check, "")),
             grade=read_grade(attributes.get(f"{check}_grade", "")),
             reason=attributes.get(f"{check}_reason", ""),
             report=reports.get(name),
             findings=frozenset(findings.split("-")) if findings else None,
-            has_lasting_ban=permanent.get(check) == "banned",
+            has_lasting_ban=permanent.get(check) == Verdict.BANNED.value,
             runs_postfix=name in status.running,
             runs_check=name in status.checked,
             lacks_agent=name in without_agent - status.checked,

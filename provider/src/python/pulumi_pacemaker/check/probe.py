@@ -8,7 +8,7 @@ from typing import List, NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.base.bounded import HUNG
 from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.decision.grades import GREETING, INTAKE, PORT
+from pulumi_pacemaker.decision.grades import Grade
 from pulumi_pacemaker.intake.intake import Examination
 from pulumi_pacemaker.intake.parts import Defect
 from pulumi_pacemaker.intake.plan import Plan, is_below, make_plan, plan_of_port
@@ -40,7 +40,7 @@ class Problem(NamedTuple):
     shareable: List[Defect] = []
     # Whether the queue cannot take a message, which no start of Postfix changes.
     is_in_queue: bool = False
-    grade: int = GREETING
+    grade: int = Grade.GREETING
 
 
 def plan_for(request: Request, unit: str, cache: Cache) -> Optional[Plan]:
@@ -80,7 +80,7 @@ def problem_of(result: Result, request: Request, unit: str) -> Optional[Problem]
         any(one.problem == "full" and is_below(one.name, request.mounts) for one in queue),
         [] if queue else [one for one in defects if one.problem != "dialogue"],
         bool(queue),
-        PORT if not queue and result["port"] != request.port else INTAKE if greets else GREETING,
+        Grade.PORT if not queue and result["port"] != request.port else Grade.INTAKE if greets else Grade.GREETING,
     )
 
 

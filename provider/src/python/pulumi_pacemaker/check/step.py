@@ -15,7 +15,7 @@ from pulumi_pacemaker.check.acting import carry_out
 from pulumi_pacemaker.check.observing import read_facts, read_settings
 from pulumi_pacemaker.decision.actions import Do
 from pulumi_pacemaker.decision.decide import Decision, Memory, decide
-from pulumi_pacemaker.decision.facts import Facts
+from pulumi_pacemaker.decision.facts import Facts, Role
 from pulumi_pacemaker.network.attachment import Report
 from pulumi_pacemaker.pacemaker import cluster
 from pulumi_pacemaker.pacemaker.ocf import option, state_folder
@@ -24,7 +24,7 @@ from pulumi_pacemaker.pacemaker.ocf import option, state_folder
 class Shared(NamedTuple):
     memory: Memory = Memory()
     # What each of the two sensors has said last.
-    role: str = ""
+    role: Role = Role.NONE
     report: Optional[Report] = None
     # Pacemaker's last answer to either of them. The version is empty after a write.
     cib_version: str = ""
@@ -71,7 +71,7 @@ class Stepper:
                 self.facts = self.facts._replace(read_at=shared.read_at)
             else:
                 self.observe()
-            role = shared.role if (shared.role == "running") == self.facts.own.runs_postfix else ""
+            role = shared.role if (shared.role is Role.RUNNING) == self.facts.own.runs_postfix else Role.NONE
             facts = self.facts = sense(self.facts._replace(role=role, report=shared.report))
             decision = decide(facts, shared.memory, time.monotonic())
             is_current = all(one.kind is Do.ANNOUNCE for one in decision.actions)

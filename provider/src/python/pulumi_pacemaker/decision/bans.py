@@ -3,10 +3,11 @@
 from typing import List, NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.decision.evidence import Evidence
-from pulumi_pacemaker.decision.facts import Fault, Node
-from pulumi_pacemaker.decision.grades import INTAKE, LOST, PORT, SOUND, combined, fails
+from pulumi_pacemaker.decision.facts import Fault, Node, Role
+from pulumi_pacemaker.decision.grades import Grade, combined, fails, serves_nobody
 from pulumi_pacemaker.decision.reach import has_link_fault
 from pulumi_pacemaker.decision.situation import Situation
+from pulumi_pacemaker.decision.verdicts import Verdict
 
 # How much longer than usual another node may take to answer.
 SLOW_NODE_SECONDS = 20
@@ -67,27 +68,27 @@ def nodes_without(fault: Fault, situation: Situation, grade: int) -> Tuple[List[
     if facts.is_hot:
         rivals = [one for one in rivals if one.runs_postfix]
         # This verdict was published after the deletion of the earlier passes.
-        if facts.own.verdict not in ("failing", "failed"):
+        if facts.own.verdict not in (Verdict.FAILING, Verdict.FAILED):
             return [], True
-    untested = [one for one in rivals if facts.is_hot and not one.verdict]
+    untested = [one for one in rivals if facts.is_hot and one.verdict is Verdict.NONE]
     free = [one for one in rivals if one not in untested and not set(fault.marks) & (one.findings or set())]
-    lacks_findings = facts.role == "running" and bool(fault.marks) and any(one.findings is None for one in rivals)
+    lacks_findings = facts.role is Role.RUNNING and bool(fault.marks) and any(one.findings is None for one in rivals)
     return free, lacks_findings or (bool(untested) and not situation.could_serve(free))
 
 
 def inquire(inquiry: Inquiry, situation: Situation, evidence: Evidence, grade: int, now: float) -> Tuple[Inquiry, bool]:
     """Also returns whether this node gives way for its Postfix."""
-    facts, fault = situation.facts, evidence.fault
-    if not fault or not evidence.has_failed or facts.own.verdict == "banned":
+    facts, fault = situation.facts, evidence.proven_fault()
+    if not fault or facts.own.verdict is Verdict.BANNED:
         return Inquiry(), False
     seconds = facts.settings.interval + facts.settings.timeout
-    is_first = facts.own.verdict != "failed" and not fault.marks
+    is_first = facts.own.verdict is not Verdict.FAILED and not fault.marks
     fresh_until = kept_or(inquiry.fresh_until, now + seconds) if is_first else None
     better, is_unanswered = nodes_without(fault, situation, grade)
     answers_by = kept_or(inquiry.answers_by, now + seconds + SLOW_NODE_SECONDS) if is_unanswered else None
     if is_before(now, answers_by) or not situation.could_serve(better):
         return Inquiry(answers_by, fresh_until), False
-    if facts.role != "running":
+    if facts.role is not Role.RUNNING:
         return Inquiry(), not facts.has_address()
     # If a server that all nodes share is back, the other node may only have been the first to notice.
     is_confirmed = facts.attempt is not None and has_come(facts.attempt.began, inquiry.found_at)
@@ -127,7 +128,7 @@ def advance(delays: Delays, situation: Situation, is_worse: bool, now: float) ->
         has_report=delays.has_report or facts.report is not None,
         was_shared=is_link and not is_worse,
         settled_at=delays.settled_at if is_worse else None,
-        patient_until=patient_until if network.grade == LOST else None,
+        patient_until=patient_until if network.grade == Grade.LOST else None,
         steady_at=now + STEADY_SECONDS if is_worse else delays.steady_at,
     )
 
@@ -141,8 +142,8 @@ def with_hold(delays: Delays, situation: Situation, is_banned: bool, now: float)
 def hold_of(situation: Situation, evidence: Evidence, delays: Delays, now: float) -> str:
     """Why a ban may outlast the failure for which it was set."""
     facts = situation.facts
-    if evidence.probation().reason:
-        return evidence.probation().reason
+    if evidence.recent_failure().reason:
+        return evidence.recent_failure().reason
     is_untested = facts.own.has_lasting_ban and facts.settings.tests_network and facts.report is None
     return "the network has failed here" if is_untested or is_before(now, delays.held_until) else ""
 
@@ -150,10 +151,7 @@ def hold_of(situation: Situation, evidence: Evidence, delays: Delays, now: float
 def is_needed(situation: Situation, grade: int) -> bool:
     """Whether the node with the address is worse than this one, and has found no other to give way to."""
     facts = situation.facts
-    return any(
-        one.name == facts.holder and one.verdict == "failed" and situation.grades[one.name] > grade
-        for one in facts.peers
-    )
+    return facts.is_held_by_peer_with(Verdict.FAILED) and situation.grades[facts.holder] > grade
 
 
 def steps_back(situation: Situation, better: List[Node]) -> bool:
@@ -162,23 +160,32 @@ def steps_back(situation: Situation, better: List[Node]) -> bool:
     return situation.could_serve(spare) or (situation.could_serve(better) and situation.would_attract())
 
 
+def is_good_enough(other: int, own: int) -> bool:
+    """Whether a node with the grade `other` justifies a ban that is held. An equal one must serve somebody."""
+    if not fails(other):
+        return True
+    return other < own if serves_nobody(own) else other <= own
+
+
 def keeps_ban(situation: Situation, grade: int, is_held: bool) -> bool:
     """A move is turned round only if no other node is as good. That to a suspected node ends with its first attempt."""
     facts = situation.facts
-    is_on_trial = any(one.name == facts.holder and one.verdict == "suspected" for one in facts.peers)
+    is_on_trial = facts.is_held_by_peer_with(Verdict.SUSPECTED)
     if is_held or is_on_trial or facts.has_address():
-        return situation.could_serve(situation.open_nodes(max(PORT, grade + (grade < INTAKE))))
-    better = situation.open_nodes(grade)
+        return situation.could_serve(
+            one for one in situation.open_nodes() if is_good_enough(situation.grades[one.name], grade)
+        )
+    better = situation.better_nodes(grade)
     return situation.could_serve(better) if fails(grade) else steps_back(situation, better)
 
 
 def yields_by_inference(situation: Situation, evidence: Evidence, delays: Delays, grade: int, now: float) -> bool:
     """Whether this node begins a ban although neither its running Postfix nor its network fails."""
-    if grade == SOUND or evidence.misses:
+    if evidence.misses:
         return False
     rivals = situation.rivals(grade)
     if situation.facts.has_address():
-        is_due = grade == LOST and has_come(now, delays.patient_until)
+        is_due = grade == Grade.LOST and has_come(now, delays.patient_until)
         return is_due and situation.could_serve(one for one in rivals if one.report)
     if fails(grade):
         return fails(evidence.inferred.grade) and situation.could_serve(rivals)
@@ -190,5 +197,4 @@ def needs_lasting_ban(situation: Situation) -> bool:
     facts = situation.facts
     if facts.own.has_lasting_ban:
         return facts.settings.tests_network
-    has_left = facts.holder not in ("", facts.own.name)
-    return situation.network.grade >= LOST and has_left and situation.would_attract()
+    return situation.network.grade >= Grade.LOST and facts.has_address_elsewhere() and situation.would_attract()

@@ -1,9 +1,21 @@
 """What the sensors tell the decision. All times are seconds of the monotonic clock."""
 
+from enum import Enum
 from typing import Callable, FrozenSet, NamedTuple, Optional, Tuple
 
-from pulumi_pacemaker.decision.grades import GREETING
+from pulumi_pacemaker.decision.grades import Grade
+from pulumi_pacemaker.decision.verdicts import Verdict
 from pulumi_pacemaker.network.attachment import Report
+
+
+class Role(str, Enum):
+    """What can be tested on this node."""
+
+    NONE = ""
+    # Postfix itself, with a dialogue.
+    RUNNING = "running"
+    # The parts of the Postfix of a cold standby.
+    STOPPED = "stopped"
 
 
 class Settings(NamedTuple):
@@ -29,7 +41,7 @@ class Node(NamedTuple):
     """What the CIB says of an online node."""
 
     name: str
-    verdict: str = ""
+    verdict: Verdict = Verdict.NONE
     grade: Optional[int] = None
     reason: str = ""
     report: Optional[Report] = None
@@ -45,7 +57,7 @@ class Node(NamedTuple):
 
 class Fault(NamedTuple):
     reason: str
-    grade: int = GREETING
+    grade: int = Grade.GREETING
     # The digests of the parts that have failed.
     causes: Tuple[str, ...] = ()
     # A node whose findings have one of these digests would fail too.
@@ -94,8 +106,7 @@ class Facts(NamedTuple):
     # The node that has the address, or "".
     holder: str
     is_hot: bool
-    # What can be tested on this node: a "running" Postfix, the parts of a "stopped" one, or nothing.
-    role: str = ""
+    role: Role = Role.NONE
     # The attempt that has just ended.
     attempt: Optional[Attempt] = None
     # What the sensor of this node's network has found. The CIB may not have it yet.
@@ -111,3 +122,9 @@ class Facts(NamedTuple):
 
     def has_address(self) -> bool:
         return self.holder == self.own.name
+
+    def has_address_elsewhere(self) -> bool:
+        return self.holder not in ("", self.own.name)
+
+    def is_held_by_peer_with(self, verdict: Verdict) -> bool:
+        return any(one.name == self.holder and one.verdict is verdict for one in self.peers)

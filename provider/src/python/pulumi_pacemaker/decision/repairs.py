@@ -45,7 +45,8 @@ def note_faults(repairs: Repairs, facts: Facts, now: float) -> Repairs:
     reports = [(facts.own.name, facts.report), *((one.name, one.report) for one in facts.peers)]
     changes = {(name, one.changes) for name, report in reports for one in (report or {}).values() if one.changes}
     has_vanished = any(one.is_placed and not (one.is_held or one.is_changing) for one in facts.addresses)
-    if changes.difference(repairs.changes) or has_vanished or facts.are_all_online > repairs.were_all_online:
+    has_node_returned = facts.are_all_online and not repairs.were_all_online
+    if changes.difference(repairs.changes) or has_vanished or has_node_returned:
         repairs = repairs._replace(aftermath_until=now + AFTERMATH_SECONDS, eager_until=None, announce_at=None)
     return repairs._replace(changes=tuple(sorted(changes)), were_all_online=facts.are_all_online)
 

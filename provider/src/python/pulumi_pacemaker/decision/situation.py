@@ -3,8 +3,9 @@
 from typing import Dict, Iterable, List, NamedTuple
 
 from pulumi_pacemaker.decision.facts import Facts, Node
-from pulumi_pacemaker.decision.grades import OUTDATED, SOUND, Standing, combined, fails, implied_by
+from pulumi_pacemaker.decision.grades import Grade, Standing, combined, fails, implied_by
 from pulumi_pacemaker.decision.reach import grade_network
+from pulumi_pacemaker.decision.verdicts import Verdict
 
 
 class Situation(NamedTuple):
@@ -13,13 +14,17 @@ class Situation(NamedTuple):
     # The grade of each other node.
     grades: Dict[str, int]
 
-    def open_nodes(self, below: int) -> List[Node]:
-        """The other nodes that are not banned, and have a smaller grade than this."""
-        return [one for one in self.facts.peers if one.verdict != "banned" and self.grades[one.name] < below]
+    def open_nodes(self) -> List[Node]:
+        """The other nodes that are not banned."""
+        return [one for one in self.facts.peers if one.verdict is not Verdict.BANNED]
+
+    def better_nodes(self, below: int) -> List[Node]:
+        """Those of them that have a smaller grade than this."""
+        return [one for one in self.open_nodes() if self.grades[one.name] < below]
 
     def rivals(self, below: int) -> List[Node]:
         """Those of them whose own check vouches for that grade. Only these are a reason to begin a ban."""
-        return [one for one in self.open_nodes(below) if one.runs_check and one.verdict != "failing"]
+        return [one for one in self.better_nodes(below) if one.runs_check and one.verdict is not Verdict.FAILING]
 
     def could_serve(self, nodes: Iterable[Node]) -> bool:
         names = frozenset(one.name for one in nodes)
@@ -27,12 +32,12 @@ class Situation(NamedTuple):
 
     def would_attract(self) -> bool:
         """Whether the scheduler would choose this node if it had no ban."""
-        own, peers = self.facts.own.name, self.facts.peers
-        return self.facts.place(frozenset([own, *(one.name for one in peers if one.verdict != "banned")])) == own
+        own = self.facts.own.name
+        return self.facts.place(frozenset([own, *(one.name for one in self.open_nodes())])) == own
 
     def has_standby(self) -> bool:
-        verdict = "passed" if self.facts.is_hot else ""
-        ready = [one for one in self.facts.peers if one.runs_check and one.verdict == verdict]
+        verdict = Verdict.PASSED if self.facts.is_hot else Verdict.NONE
+        ready = [one for one in self.facts.peers if one.runs_check and one.verdict is verdict]
         return self.could_serve(one for one in ready if not fails(self.grades[one.name]))
 
 
@@ -43,7 +48,7 @@ def situation_of(facts: Facts) -> Situation:
             implied_by(node.verdict) if node.grade is None else node.grade,
             # The node may not have seen yet what the report of another one proves.
             grade_network(node.report, others).grade,
-            OUTDATED if node.is_outdated and not facts.own.is_outdated else SOUND,
+            Grade.OUTDATED if node.is_outdated and not facts.own.is_outdated else Grade.SOUND,
         )
 
     network = grade_network(facts.report, [one.report for one in facts.peers])

@@ -4,6 +4,7 @@ from typing import List, Optional, Set
 
 from pulumi_pacemaker.base.cache import Cache, stamp_of
 from pulumi_pacemaker.decision.grades import read_grade, skips_grace
+from pulumi_pacemaker.decision.verdicts import Verdict, read_verdict
 from pulumi_pacemaker.pacemaker import cluster, companions, ocf
 
 HEALTH_CHECK = ".//primitive[@provider='pulumi-pacemaker']"
@@ -44,8 +45,11 @@ class Stack:
             # Without quorum, another node may already have the address.
             not status.has_quorum()
             or any(one.get("failed") == "true" for part in parts for one in status.on_node(part, node))
-            or any(skips_grace(status.attributes(node).get(one, ""), self.grade_by(one)) for one in checks)
+            or any(skips_grace(self.verdict_by(one), self.grade_by(one)) for one in checks)
         )
+
+    def verdict_by(self, check: str) -> Verdict:
+        return read_verdict(self.status.attributes(self.node).get(check, ""))
 
     def grade_by(self, check: str) -> Optional[int]:
         return read_grade(self.status.attributes(self.node).get(f"{check}_grade", ""))
