@@ -301,6 +301,12 @@ def test_a_node_that_begins_to_fail_deletes_only_the_pass_of_another(own, peer, 
     assert [one.kind for one in actions if one.subject == "b"] == kinds
 
 
+def test_a_sound_node_has_no_reason_while_its_ban_waits_for_the_end_of_the_move():
+    decision = decide(facts_with(a=BANNED), Memory(Verdict.BANNED), NOW)
+    assert decision.memory.verdict is Verdict.BANNED
+    assert Do.SET_REASON not in [one.kind for one in decision.actions]
+
+
 def test_a_grade_is_published_as_a_number_and_a_verdict_as_a_word():
     actions = publish(facts_with(), Verdict.BANNED, Standing(Grade.LINK), is_lasting=True)
     assert [str(one.value) for one in actions] == ["128", "banned", "banned"]

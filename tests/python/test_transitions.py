@@ -1,4 +1,4 @@
-"""Holds the tables of docs/internals/decision.md against the decision, from each valid combination of the evidence."""
+"""Holds the tables of the decision's README.md against its code, from each valid combination of the evidence."""
 
 from pathlib import Path
 from typing import Any, Callable, Dict, List, NamedTuple
@@ -11,7 +11,7 @@ from pulumi_pacemaker.decision.evidence import Evidence, History, Probation, Sta
 from pulumi_pacemaker.decision.facts import Attempt, Facts, Node, Role
 from pulumi_pacemaker.decision.verdicts import Verdict
 
-PAGE = (Path(__file__).resolve().parents[2] / "docs/internals/decision.md").read_text()
+PAGE = (Path(__file__).resolve().parents[2] / "provider/src/python/pulumi_pacemaker/decision/README.md").read_text()
 
 RETRY_AT = NOW + 100
 PROBATIONS = [Probation(RETRY_AT), Probation(is_reproduced=True), Probation(RETRY_AT, is_reproduced=True)]

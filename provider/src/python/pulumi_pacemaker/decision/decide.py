@@ -1,6 +1,6 @@
 """Turns the facts of all nodes, this node's memory and the time into actions.
 
-docs/internals/decision.md has the states and their transitions. tests/python/simulation runs this function in a model
+README.md in this folder has the states and their transitions. tests/python/simulation runs this function in a model
 of a small cluster, and tests/README.md says what that model leaves out.
 """
 

@@ -1,4 +1,4 @@
-"""What the attempts so far say of this node's Postfix. docs/internals/decision.md has the table of the transitions."""
+"""What the attempts so far say of this node's Postfix. README.md in this folder has the table of the transitions."""
 
 from enum import Enum
 from typing import NamedTuple, Optional, Tuple

@@ -13,9 +13,8 @@ def grade_attachment(own: Attachment, peers: List[Attachment]) -> Standing:
         return Standing(Grade.LINK, f"{name} is down or missing" if own.fault == "down" else f"{name} has no carrier")
     found = [Standing()]
     if own.fault == "silent":
-        found.append(
-            Standing(Grade.LINK if any(one.hears() for one in peers) else Grade.DOUBTED, f"no host answers on {name}")
-        )
+        grade = Grade.LINK if any(one.hears() for one in peers) else Grade.DOUBTED
+        found.append(Standing(grade, f"no host answers on {name}"))
     proven = {route for one in peers if one.hears() for route in one.routes_without(one.mute + one.unheard)}
     defaults = proven.intersection(DEFAULT_ROUTES.values())
     if own.mute:
