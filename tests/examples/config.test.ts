@@ -8,9 +8,17 @@ import { REPO } from "../../harness/places";
 const folder = join(REPO, "examples");
 const read = (...path: string[]): string => readFileSync(join(folder, ...path), "utf8");
 
+/** The project file of an example and the page with its commands, relative to its folder. */
+const filesOf = (example: string): { project: string; page: string } =>
+  example === "platform"
+    ? { project: "program/Pulumi.yaml", page: "../../docs/getting-started/platform.md" }
+    : { project: "Pulumi.yaml", page: "README.md" };
+
+const pageOf = (example: string): string => read(example, filesOf(example).page);
+
 /** The keys that the project declares without a default. */
 function neededKeys(example: string): string[] {
-  const [, config = ""] = read(example, "Pulumi.yaml").split("\nconfig:\n");
+  const [, config = ""] = read(example, filesOf(example).project).split("\nconfig:\n");
   return config
     .split(/^ {2}(?=\w)/m)
     .filter((key) => key !== "" && !/^ {4}default:/m.test(key))
@@ -19,11 +27,11 @@ function neededKeys(example: string): string[] {
 
 /** The keys that the commands of the README set, without the paths in them. */
 const setKeys = (example: string): string[] =>
-  [...read(example, "README.md").matchAll(/^ {4}pulumi config set (?:--\w+ )*'?(\w+)/gm)].map(([, key]) => key!);
+  [...pageOf(example).matchAll(/^ {4}pulumi config set (?:--\w+ )*'?(\w+)/gm)].map(([, key]) => key!);
 
 test("a command that asks for a secret comes last: a terminal would give it the next line as its answer", () => {
   for (const example of readdirSync(folder)) {
-    const commands = read(example, "README.md").matchAll(/^ {4}.*--secret \S+\n(?= {4}(?!.*--secret \S+$)\S.*)/gm);
+    const commands = pageOf(example).matchAll(/^ {4}.*--secret \S+\n(?= {4}(?!.*--secret \S+$)\S.*)/gm);
     assert.deepEqual([...commands].map(String), [], example);
   }
 });
