@@ -217,6 +217,9 @@ test(`a hot standby with a Postfix configuration and a health check (${suite})`,
     await isHealthy();
   });
 
+  await testLostDaemons(t, lab);
+
+  // Its census leaves Postfix stopped.
   await t.test("each message that is accepted around a network cut is in exactly one mailbox or queue", async (t) => {
     await emptyMailboxes(lab);
     t.after(() => emptyMailboxes(lab));
@@ -237,8 +240,6 @@ test(`a hot standby with a Postfix configuration and a health check (${suite})`,
     const holders = { ...verdict.delivered, ...verdict.queued };
     assert.ok(from in holders && to in holders, JSON.stringify(verdict));
   });
-
-  await testLostDaemons(t, lab);
 
   await t.test("a destroy removes the check from every node", async () => {
     succeeded(await project.destroy());
