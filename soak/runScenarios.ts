@@ -1,6 +1,5 @@
 /** Runs the test files of soak/scenarios: cluster tests that are too long or too heavy for `npm run test:all`. */
 import { parseArgs } from "node:util";
-import { suites } from "../lab";
 import { REPO } from "../harness/places";
 import { suites } from "../lab";
 import { prepareCluster, withLanes } from "../harness/runner/cluster";

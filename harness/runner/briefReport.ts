@@ -1,9 +1,8 @@
 /** A report with one line for each file, the reasons of its skipped tests, and the details of its failures. */
 import type { TestEvent } from "node:test/reporters";
 import { inspect } from "node:util";
-import type { FileResult } from "./run";
 import { UNIT_SUITE } from "./select";
-import { closingLine } from "./tally";
+import { closingLine, type Tally } from "./tally";
 
 /** How many of the last lines that a file has printed are shown if it fails. */
 const outputLines = 60;
@@ -29,7 +28,7 @@ export class BriefReport {
       this.endFile(`${name} (${(details.duration_ms / 1000).toFixed(1)} s)`, event.type === "test:fail");
   }
 
-  onResult(result: FileResult): void {
+  onResult(result: Tally & { file: string; seconds: number }): void {
     const name = result.file === UNIT_SUITE ? "all unit tests" : result.file;
     this.endFile(`${name}: ${closingLine(result)} (${result.seconds} s)`, result.failed > 0);
   }
