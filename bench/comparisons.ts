@@ -2,6 +2,8 @@
 import { parseArgs } from "node:util";
 import { labReset, type Lab } from "../lab";
 import { smtpStack } from "../harness/cluster/stack";
+import { readmeInputs } from "../harness/delivery/stack";
+import { program as stackProgram } from "../harness/postfix/stack";
 import type { Standby } from "../harness/postfix/standby";
 import { checkNames, prepareChecks } from "./check";
 import { LabStack } from "./failover";
@@ -31,13 +33,19 @@ interface Comparison {
 
 const figureOf = (name: string, version: Version): string => `${name}, ${version}`;
 
-const jobs = [
-  { name: "up of an SmtpStack", verb: "up", text: smtpStack.program },
-  { name: "preview of 300", verb: "preview", text: program(300) },
-] as const;
+interface Job {
+  readonly name: string;
+  readonly verb: "up" | "preview";
+  readonly text: string;
+}
 
 /** In both versions, a job follows the same other job: the reset after an `up` leaves more load than after a preview. */
-async function prepareSpeed(lab: Lab, modules: Modules, cleanUp: (() => void)[]): Promise<Benchmark[]> {
+async function prepareJobs(
+  jobs: readonly Job[],
+  lab: Lab,
+  modules: Modules,
+  cleanUp: (() => void)[],
+): Promise<Benchmark[]> {
   const benchmarks: Benchmark[] = [];
   for (const version of versions)
     for (const job of jobs) {
@@ -52,6 +60,11 @@ async function prepareSpeed(lab: Lab, modules: Modules, cleanUp: (() => void)[])
     }
   return benchmarks;
 }
+
+const speedComparison = (...jobs: Job[]): Comparison => ({
+  names: jobs.map(({ name }) => name),
+  prepare: (lab, modules, cleanUp) => prepareJobs(jobs, lab, modules, cleanUp),
+});
 
 /** Both versions check one stack, which the commit has created. */
 async function prepareCheck(lab: Lab, modules: Modules, cleanUp: (() => void)[]): Promise<Benchmark[]> {
@@ -99,7 +112,14 @@ function outageComparison<Fault extends string>(
 }
 
 export const comparisons = {
-  speed: { names: jobs.map(({ name }) => name), prepare: prepareSpeed },
+  speed: speedComparison(
+    { name: "up of an SmtpStack", verb: "up", text: smtpStack.program },
+    { name: "preview of 300", verb: "preview", text: program(300) },
+  ),
+  creates: speedComparison(
+    { name: "up of the README's program", verb: "up", text: stackProgram(readmeInputs) },
+    { name: "up of 100 addresses", verb: "up", text: program(100) },
+  ),
   check: { names: checkNames, prepare: prepareCheck },
   intake: outageComparison(intakeFaults, intakeFigure, measureOutage, { prepareLab: prepareForIntake }),
   moves: outageComparison(Object.keys(plainFaults), (standby, fault) => `${standby}, ${fault}`, measurePlainFault),
@@ -122,6 +142,7 @@ export const compareUsage = `Usage: npm run bench:compare -- COMMIT [ROUNDS] [--
 Measures COMMIT and the working tree in turns on one lab, in 5 rounds by default.
 
   --only speed    an up of an SmtpStack, and a preview of 300 addresses (default)
+  --only creates  an up of the README's program, and one of 100 addresses
   --only check    explain --check on the README's stack while it is healthy, with --host and in its project
   --only moves    the outages of a planned move, a kill and a hang, cold and hot (slow)
   --only readme   the same for the README's whole program, with a pulled cable, a dead port and its idle cost (slow)
