@@ -25,7 +25,7 @@ export const hasOpenSsh = ({ has }: TestMachine): boolean => ["sshd", "ssh", "ss
 /** The helper through which every test gets its keys, including the host key of an sshd. */
 const keyHelper = "tests/ssh/keys.ts";
 
-/** Whether a file imports that helper, directly or through other files of `tests/`. */
+/** Whether a file imports `keyHelper`, directly or through other files of `tests/`. */
 export function usesOpenSsh(repo: string, file: string): boolean {
   const reached = new Set([file]);
   for (const one of reached)

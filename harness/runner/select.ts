@@ -22,7 +22,7 @@ export const STANDARD_CLUSTER_TESTS: readonly string[] = [
   "transaction/writers", // concurrent writers
 ].map((name) => `tests/cluster/${name}.test.ts`);
 
-/** What `npm test` runs beside the unit tests: the system tests of the main job's parts that take seconds, and that job. */
+/** The path prefixes of what `npm test` runs beside the unit tests: quick system tests, and one SmtpStack on a lab. */
 export const FIRST_VISIT: readonly string[] = [
   "tests/cluster/smtp-stack.test.ts",
   "tests/drbd/",

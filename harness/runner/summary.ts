@@ -11,7 +11,7 @@ export interface RunOutcome {
   /** Labs that could not be taken down. Each counts as a failure. */
   labsLeft: readonly string[];
   ci: boolean;
-  /** Whether each file has had its line already. */
+  /** Whether the run has printed a line for each file, so that the summary does not list them again. */
   isBrief?: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Withholds the advice that could do harm while it is not known which side of a cluster is right. */
+/** Removes the commands that stop or delete something from the diagnostics, unless exactly one partition has quorum. */
 import { withoutRemedy, type Diagnostic, type DiagnosticCode } from "./diagnostic";
 import type { ClusterInspection } from "./inspectCluster";
 

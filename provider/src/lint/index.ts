@@ -72,7 +72,7 @@ function applyRules(selectedRules: Rules, evidence: LintEvidence, ignored: reado
   return isUndecided(evidence) ? findings.map(withoutFix) : findings;
 }
 
-/** Most fixes stop or remove something, and the finding rests on the word of one side. */
+/** Removes a finding's fix, which may stop or delete something although only one partition has reported the finding. */
 function withoutFix(finding: Finding): Finding {
   const { name, object, why } = finding;
   if (name in disagreementRules) return finding;

@@ -6,7 +6,7 @@ import type { ClusterStatus } from "./status";
 export interface HostReport {
   /** The host's entry in `connection.hosts`. */
   readonly address: string;
-  /** Its name in Pacemaker. */
+  /** The host's node name in Pacemaker. */
   readonly node?: string | undefined;
   /** The output of `uname -n`. */
   readonly hostName?: string | undefined;
@@ -16,7 +16,7 @@ export interface HostReport {
   readonly isPacemakerDown?: boolean | undefined;
   /** The output of `corosync-quorumtool -s`. */
   readonly quorum?: string | undefined;
-  /** Whether that command has run into its time limit. */
+  /** Whether `corosync-quorumtool -s` has timed out. */
   readonly isCorosyncHung?: boolean | undefined;
   readonly addresses?: readonly NodeAddress[] | undefined;
 }

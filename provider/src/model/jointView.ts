@@ -32,7 +32,7 @@ export interface Disagreement {
 export interface JointView {
   /** The node whose status describes the cluster: one of the side with a live quorum, or else of the largest side. */
   readonly source: NodeReport;
-  /** Whether exactly one side has a live quorum. Otherwise nothing may be stopped or removed on the source's word. */
+  /** Whether exactly one partition has a live quorum. Otherwise no advice may stop or remove anything. */
   readonly isDecided: boolean;
   readonly disagreements: readonly Disagreement[];
   /** For each online node with a vote: what its own corosync counts, or undefined if that is not known. */

@@ -8,7 +8,7 @@ export interface Votes {
   readonly byNode: ReadonlyMap<string, number>;
   /** The votequorum flags, such as "2Node" and "WaitForAll". */
   readonly flags: readonly string[];
-  /** Set if a quorum device is configured, and gives no vote to the node on which the votes were read. */
+  /** Set if the cluster has a quorum device, but the node that printed these votes does not get the device's vote. */
   readonly lacksDeviceVote?: true;
   /** How many of the expected votes are not present. Undefined if all are. */
   readonly absent?: number;

@@ -103,7 +103,7 @@ or if another node's own count of the votes shows that it would lose quorum.
   },
 });
 
-/** Runs a drill and prints its report, also if it has failed. Returns exit code 0 if it has passed. */
+/** Runs a drill and prints its report, even after a failure. Returns the exit code, which is 0 if the drill passed. */
 async function runDrill(
   cli: Cli,
   connection: Connection,

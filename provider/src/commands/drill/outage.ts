@@ -16,10 +16,10 @@ export interface Outage {
   readonly to: number;
 }
 
-/** A time without an answer is an outage from this length on. A request that was dropped is repeated after it. */
+/** A time without an answer is always an outage from this length on. TCP repeats a dropped SYN after this time. */
 const longSilenceMs = 1000;
 
-/** A shorter one counts from this length on if it has delayed an attempt that much. Otherwise the server was only busy. */
+/** A time without an answer is an outage from this length on, if an attempt that began in it waited `longSilenceMs`. */
 const shortSilenceMs = 250;
 
 /** What the client has seen from the fault to the end of the drill. */
@@ -28,9 +28,9 @@ export interface ClientOutages {
   readonly gaps: readonly Outage[];
   /** The longest time between two answers. */
   readonly outage?: Outage | undefined;
-  /** The longest of those that began before the fault was reverted. */
+  /** The longest time between two answers that began before the fault was reverted. */
   readonly failoverOutage?: Outage | undefined;
-  /** The longest of those that began after the fault was reverted. */
+  /** The longest time between two answers that began after the fault was reverted. */
   readonly onReturn?: Outage | undefined;
 }
 
@@ -70,7 +70,7 @@ export function findOutages(
   };
 }
 
-/** Returns those of the consecutive times in which one of the attempts began. */
+/** Returns the silences during which one of the attempts began. The silences must be sorted by time. */
 function whereAttemptsBegan(silences: readonly Outage[], attempts: readonly ClientProbe[]): Set<Outage> {
   const beginnings = attempts.map(({ began }) => began).sort((a, b) => a - b);
   let next = 0;

@@ -33,7 +33,7 @@ export async function findWeaknesses(
 ): Promise<string[]> {
   const { status, view } = inspection;
   if (!status.quorate) return ["the cluster has no quorum"];
-  // That has a remark of its own, and a takeover cannot be predicted.
+  // Unless exactly one partition has quorum, a takeover cannot be predicted. Another remark reports that.
   if (!view.isDecided) return [];
   const { clusterNode, fullXml } = await observe(session);
   const simulations = listLosses(inspection, explanation, ids).map(async (loss) => {

@@ -264,7 +264,7 @@ class Planner {
     return this.isDeviceVoting ? [...this.online].filter((name) => this.nodesWithoutDeviceVote.has(name)).sort() : [];
   }
 
-  /** Returns the votes as the online node counts them that has the fewest. */
+  /** Returns the votes of the online node that counts the fewest. */
   private countVotes(): { present: number; expected: number } {
     const { nodes, deviceVotes } = this.conf;
     const votesForAll = this.isDeviceVoting && this.nodesWithFewerVotes().length === 0;

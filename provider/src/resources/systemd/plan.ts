@@ -113,8 +113,8 @@ function baselineOf(inputs: Inputs, previous: State | undefined): PreviousPrimit
   if (!previous) return inputs.adopt === "update" ? adoptedPrimitiveBaseline : undefined;
   return {
     ...toDeclaredPrimitive(previous, registeredUnitOf(previous)),
-    // Any member may still be in a hot standby clone, because its group is updated after it, and a run may have been
-    // interrupted in between.
+    // A group member may still be inside its hot standby clone, even if the program now declares cold standby. The group
+    // removes that clone in a later step, which an interrupted `pulumi up` may not have reached.
     ...(previous.group === undefined ? {} : { clone: hotStandbyCloneId(previous.resourceId) }),
   };
 }

@@ -1,4 +1,4 @@
-/** The checks before a change of a ResourceGroup that has Postfix as a member. */
+/** The Postfix-specific checks that run before a ResourceGroup is created or updated. */
 import type { Observation } from "../../../cluster/observation";
 import { assertNotUsedByPostfix } from "../../../operations/usedByPostfix";
 import type { ClusterSession } from "../../../session/clusterSession";

@@ -1,4 +1,4 @@
-/** The checks before a change of a SystemdResource that runs Postfix. */
+/** The Postfix-specific checks that run before a SystemdResource is created, updated or deleted. */
 import { observeRecent } from "../../../cluster/cibReader";
 import type { ClusterStatus } from "../../../model/status";
 import { assertPostfixInstanceExists, assertPostfixSupportsHotStandby } from "../../../remotePostfix/instance";
