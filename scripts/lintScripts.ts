@@ -18,7 +18,6 @@ const exempt = [
   "provider/src/lint/collect/batch.py",
   "provider/src/preflight/echo.py",
   "provider/src/preview/shadow/transition.py",
-  "provider/src/cluster/transaction/alike.py",
   "provider/src/cluster/transaction/runner.py",
   "provider/src/postfix/check.sh",
   "provider/src/postfix/dialogue.py",

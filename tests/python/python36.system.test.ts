@@ -31,7 +31,7 @@ const boundary = "boundary-of-the-test";
 
 test("every Python file compiles on Python 3.6", needsPython36, async () => {
   const files = readdirSync(sources, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".py"));
-  assert.ok(files.includes("cluster/transaction/alike.py"));
+  assert.ok(files.includes("cluster/transaction/runner.py"));
   const compile = `import sys
 print(sys.version_info[:2])
 for path in sys.argv[1:]:

@@ -83,7 +83,6 @@ const hostile = {
   "x-long": "x".repeat(5000),
 };
 
-/** Batches in which no command overwrites the effect of another. */
 const batches: Record<string, PcsCommand[]> = {
   "what makes and changes": [
     createPrimitive(ip("new_ip", "192.0.2.25")),
@@ -129,37 +128,7 @@ const batches: Record<string, PcsCommand[]> = {
     // This must also succeed for a resource that has no failure records.
     ...clearFailureRecords("f"),
   ],
-  "hostile values": [setMeta("alone", hostile), setOptions("b", { iflabel: `"'<&>$(id)`, ip: "-f" })],
-};
-
-/** Similar create commands. pcs runs the first of each kind, and any that cannot use the first as a template. */
-const alike = {
-  commands: [
-    ...["x1", "x2.b", "x3", "new_ip", "x4"].map((id, index) =>
-      createPrimitive({
-        ...ip(id, `192.0.2.${30 + index}`),
-        options: { ip: `192.0.2.${30 + index}`, nic: "eth0", iflabel: `<&"'` },
-        meta: heldStoppedMeta(`group-of-${id}`),
-      }),
-    ),
-    addToGroup("g1", ["x1", "alone"]),
-    ...releaseHeldStoppedCommands(["x1", "alone"]),
-    addToGroup("g2", ["x2.b", "x4"]),
-    ...releaseHeldStoppedCommands(["x2.b", "x4", "waiting"]),
-    // `a` moves here from another group.
-    addToGroup("g3", ["x3", "a"]),
-    addToGroup("g4", ["new_ip"]),
-    createPrimitive(ip("last", "192.0.2.40")),
-    setMeta("last", { "resource-stickiness": "1" }),
-    createPrimitive(ip("very-last", "192.0.2.41")),
-  ] as PcsCommand[],
-  /** pcs runs for the first address, new_ip, two groups, "last" and its meta attribute. */
-  calls: 6,
-};
-
-/** Similar update commands. The primitives `a` to `f` differ only in their ids. */
-const changedAlike = {
-  commands: [
+  "several updates of each primitive": [
     ...["a", "b", "c"].flatMap((id, index) => [
       setOptions(id, { ip: `192.0.2.${30 + index}`, iflabel: `<&"'${id}` }),
       setOperation(id, "monitor", { interval: "45s" }),
@@ -172,9 +141,28 @@ const changedAlike = {
     // The default ids of the new stop operations of `a` and `c` are taken.
     ...["a", "b", "c"].map((id) => setOperation(id, "stop", { interval: "0s", timeout: "62s" })),
   ],
-  /** pcs runs four times for `a`, once each for `d` and `alone`, and for all three stop operations. */
-  calls: 9,
+  "hostile values": [setMeta("alone", hostile), setOptions("b", { iflabel: `"'<&>$(id)`, ip: "-f" })],
 };
+
+const createsAndGroups: PcsCommand[] = [
+  ...["x1", "x2.b", "x3", "new_ip", "x4"].map((id, index) =>
+    createPrimitive({
+      ...ip(id, `192.0.2.${30 + index}`),
+      options: { ip: `192.0.2.${30 + index}`, nic: "eth0", iflabel: `<&"'` },
+      meta: heldStoppedMeta(`group-of-${id}`),
+    }),
+  ),
+  addToGroup("g1", ["x1", "alone"]),
+  ...releaseHeldStoppedCommands(["x1", "alone"]),
+  addToGroup("g2", ["x2.b", "x4"]),
+  ...releaseHeldStoppedCommands(["x2.b", "x4", "waiting"]),
+  // `a` moves here from another group.
+  addToGroup("g3", ["x3", "a"]),
+  addToGroup("g4", ["new_ip"]),
+  createPrimitive(ip("last", "192.0.2.40")),
+  setMeta("last", { "resource-stickiness": "1" }),
+  createPrimitive(ip("very-last", "192.0.2.41")),
+];
 
 const refused: Record<string, PcsCommand> = {
   "an id that is taken": createPrimitive(ip("alone", "192.0.2.25")),
@@ -189,11 +177,12 @@ for (const suite of bothSuites("trixie"))
     const cib = await populatedCib(lab);
 
     await t.test(
-      "similar create commands reuse the first result as a template, and produce the same CIB diff as pcs",
+      "several creates and groups: the runner produces the same CIB diff as separate pcs processes",
       async () => {
-        const { commands, calls } = alike;
+        const commands = createsAndGroups;
         const runner = await stageOn(lab, cib, commands, "python");
         const ordinary = await stageOn(lab, cib, commands, "shell");
+        const calls = commands.filter(([word]) => word !== "cibadmin").length;
         assert.deepEqual(runner.calls, Array(calls).fill("forked"));
         assert.equal(differenceOf(runner), differenceOf(ordinary));
       },
@@ -206,7 +195,7 @@ for (const suite of bothSuites("trixie"))
       const newer = await stageOn(lab, cib, commands, "python", undefined, "0.99.0");
       const installed = await stageOn(lab, cib, commands);
       assert.deepEqual(newer.calls, ["ordinary", "ordinary", "ordinary"]);
-      assert.deepEqual(installed.calls, ["forked"]);
+      assert.deepEqual(installed.calls, ["forked", "forked", "forked"]);
       assert.equal(differenceOf(newer), differenceOf(installed));
     });
 
@@ -221,17 +210,6 @@ for (const suite of bothSuites("trixie"))
         assert.equal(differenceOf(runner), differenceOf(ordinary));
       });
 
-    await t.test(
-      "similar update commands reuse the first result as a template, and produce the same CIB diff as pcs",
-      async () => {
-        const { commands, calls } = changedAlike;
-        const runner = await stageOn(lab, cib, commands, "python");
-        const ordinary = await stageOn(lab, cib, commands, "shell");
-        assert.equal(differenceOf(runner), differenceOf(ordinary));
-        assert.deepEqual(runner.calls, Array(calls).fill("forked"));
-      },
-    );
-
     await t.test("deleting an unreferenced primitive produces the same CIB diff as pcs resource delete", async () => {
       for (const id of ["waiting", "service"]) {
         const [ours, byPcs] = [deleteUnreferencedPrimitive(id), deleteResource(id)];
@@ -241,7 +219,7 @@ for (const suite of bothSuites("trixie"))
       }
     });
 
-    await t.test("an update to a duplicate IP address is refused, even after similar update commands", async () => {
+    await t.test("an update to a duplicate IP address is refused within a batch", async () => {
       const commands = [
         setOptions("a", { ip: "192.0.2.31" }),
         setOptions("b", { ip: "192.0.2.32" }),
@@ -252,30 +230,16 @@ for (const suite of bothSuites("trixie"))
       assert.equal(staged.refusedCommand, 2);
     });
 
-    await t.test(
-      "a primitive is not used as a template if pcs had to choose other ids for its child elements",
-      async () => {
-        const commands = ["new_ip", "x1", "x2"].map((id, index) => createPrimitive(ip(id, `192.0.2.${30 + index}`)));
-        const runner = await stageOn(lab, cib, commands);
-        assert.equal(runner.calls.length, 2);
-        const ordinary = await stageOn(lab, cib, commands, "shell");
-        assert.equal(differenceOf(runner), differenceOf(ordinary));
-      },
-    );
-
-    await t.test(
-      "a new primitive with a duplicate IP address is refused, even after similar create commands",
-      async () => {
-        const commands = [
-          createPrimitive(ip("x1", "192.0.2.31")),
-          createPrimitive(ip("x2", "192.0.2.32")),
-          createPrimitive(ip("x3", "192.0.2.31")),
-        ];
-        const { staged } = await stageOn(lab, cib, commands);
-        assert.ok("refusedCommand" in staged);
-        assert.equal(staged.refusedCommand, 2);
-      },
-    );
+    await t.test("a new primitive with a duplicate IP address is refused within a batch", async () => {
+      const commands = [
+        createPrimitive(ip("x1", "192.0.2.31")),
+        createPrimitive(ip("x2", "192.0.2.32")),
+        createPrimitive(ip("x3", "192.0.2.31")),
+      ];
+      const { staged } = await stageOn(lab, cib, commands);
+      assert.ok("refusedCommand" in staged);
+      assert.equal(staged.refusedCommand, 2);
+    });
 
     await t.test(
       "the runner is reused between stagings, is replaced after it is killed, and removes its folder when idle",

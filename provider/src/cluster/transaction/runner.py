@@ -4,7 +4,7 @@
 # it, and crm_resource print what the agent says of itself: what is a file to read or write, or has been printed before,
 # is taken from there, for pcs's library and for its older commands, which start their tools in ways of their own. For each id
 # that it is about to give, pcs searches the whole configuration: once for each command is enough. What cibadmin is to delete
-# is deleted here, and of several commands that are alike pcs does the first: see alike.py, which stands in front of this.
+# is deleted here.
 # Whatever else pcs starts is started, but for an agent that is to check parameters: it would be given them in the arguments
 # of its caller, where everybody on the node may read a secret, and no version that is asked to takes its word for more
 # than a warning.
@@ -19,13 +19,21 @@
 #
 # With --ordinary, it makes one such call: pcs's own start script, as it is, with the words of one command, which stand in a
 # file and not in the arguments.
-import gc, json, os, re, runpy, select, shutil, signal, subprocess, sys
+import gc, itertools, json, os, re, runpy, select, shutil, signal, subprocess, sys
 from xml.etree import ElementTree
 
 idle = 10
 
 # The minor versions of pcs on which tests/cluster/transaction/runner.test.ts compares the results with those of ordinary calls.
 tested = ("0.11", "0.12")
+
+def text(path):
+    with open(path, encoding="utf-8", newline="") as file:
+        return file.read()
+
+def write(path, new):
+    with open(path, "w", encoding="utf-8", newline="") as file:
+        file.write(new)
 
 configuration = re.compile(r"<configuration(?=[\s>]).*</configuration>", re.DOTALL)
 
@@ -50,7 +58,7 @@ class Popen(subprocess.Popen):
 subprocess.Popen = Popen
 
 def shortened(real):
-    differences = {}
+    differences, printed = {}, {}
     def run(self, args, stdin_string=None, env_extend=None, binary_output=False):
         words = [os.path.basename(args[0]), *args[1:]]
         if validates(args[0], words):
@@ -137,6 +145,19 @@ def run(script, cib, argv):
         return end.code if isinstance(end.code, int) else (0 if end.code is None else 1)
     return 0
 
+def delete(cib, xpaths):
+    from lxml import etree
+    tree = etree.fromstring(text(cib).encode())
+    has_references = tree.xpath("boolean(//@id-ref)")
+    for xpath in xpaths:
+        # To look for what there is none of takes longer than all the rest.
+        for found in tree.xpath(xpath if has_references else xpath.replace("@id=//@id-ref", "false()")):
+            found.getparent().remove(found)
+    write(cib, etree.tostring(tree, encoding="unicode"))
+
+def is_deletion(argv):
+    return argv[:4] == ["cibadmin", "--delete-all", "--force", "--xpath"]
+
 def stage(work):
     child = os.fork()
     if child:
@@ -146,13 +167,11 @@ def stage(work):
     try:
         signal.signal(signal.SIGTERM, signal.SIG_DFL)
         commands = json.loads(text(work + "/commands.json"))
-        staged = Copy(work + "/ahead.xml", commands)
-        for argv in commands:
-            if argv[:4] == ["cibadmin", "--delete-all", "--force", "--xpath"]:
-                staged.delete(argv[4])
-            elif staged.run(argv, lambda words: run(script, staged.path, words)) != 0:
+        for deletes, several in itertools.groupby(commands, is_deletion):
+            if deletes:
+                delete(work + "/ahead.xml", [argv[4] for argv in several])
+            elif any(run(script, work + "/ahead.xml", argv) != 0 for argv in several):
                 return
-        staged.close()
         # What is right is known when the difference is; what is wrong is looked at again, by whoever asked.
         verify = ["crm_verify", "--xml-file", work + "/ahead.xml", "-V"]
         verified = commands and subprocess.Popen(verify, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)

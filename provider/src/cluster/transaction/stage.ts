@@ -98,11 +98,7 @@ function runnerLines(
 ): string[] {
   return [
     ...writeFileLines("commands.json", JSON.stringify(commands), boundary),
-    ...writeFileLines(
-      "runner.py",
-      ["alike.py", "runner.py"].map((name) => readNodeScript(__dirname, name)).join("\n"),
-      boundary,
-    ),
+    ...writeFileLines("runner.py", readNodeScript(__dirname, "runner.py"), boundary),
     ...assignments({
       RUNNER_FOLDER: `pacemaker-${runnerId}`,
       SUPERVISOR: readNodeScript(__dirname, "supervisor.sh"),
