@@ -16,7 +16,7 @@ import {
 } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
-import { buildFileScript } from "../../provider/src/files/script";
+import { buildFileScript, inspectFiles } from "../../provider/src/files/script";
 import { fileDifferences, contentDigest, type ObservedFile } from "../../provider/src/model/files";
 
 const owner = String(userInfo().uid);
@@ -285,4 +285,19 @@ test("an activate command that leaves a background process running does not time
     activate: [["/bin/sh", "-c", "sleep 8 & exit 0"]],
   });
   assert.deepEqual(failed, []);
+});
+
+test("an inspection gives Pacemaker's tools the node's name if that is known, so that they need not ask for it", async () => {
+  const exec = async (_argv: readonly string[], options?: { stdin?: string }) => {
+    const { status, stdout, stderr } = spawnSync("/usr/bin/python3", ["-I", "-"], {
+      input: options?.stdin,
+      encoding: "utf8",
+    });
+    return { code: status!, stdout, stderr };
+  };
+  const target = { host: { address: "192.0.2.11", label: "192.0.2.11", exec }, user: "root", resource: "lab" };
+  const request = { paths: [], texts: [], owners: [], reports: [["printenv", "OCF_RESKEY_CRM_meta_on_node"]] };
+  const known = await inspectFiles({ ...target, node: "mail-1" }, request);
+  assert.deepEqual(known.reports, [{ code: 0, words: "mail-1\n" }]);
+  assert.deepEqual((await inspectFiles(target, request)).reports, [{ code: 1, words: "" }]);
 });

@@ -154,7 +154,8 @@ async function inspectAllHosts(
   const inspectHost = async (address: string): Promise<void> => {
     try {
       const host = await session.nodes.open(session.connection, address);
-      const target = { host, user: userOf(session.connection), resource };
+      const node = await session.nodes.names.get(address)?.catch(() => undefined);
+      const target = { host, user: userOf(session.connection), resource, node };
       const inspection = await inspectFiles(target, request);
       answered.push({ address, who: target, looked: inspection });
       lost.delete(address);

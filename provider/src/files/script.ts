@@ -120,12 +120,17 @@ const activateSeconds = 120;
 
 /**
  * Returns node.py with the request embedded at the top. The text is sent on standard input, so that file contents never
- * appear in a process's arguments.
+ * appear in a process's arguments. The request's `environment` is added to that of the commands that the script runs.
  */
 export function buildFileScript(request: object): string {
   const script = readNodeScript(__dirname, "node.py");
   const encodedRequest = Buffer.from(JSON.stringify({ ...request, timeoutAdvice }), "utf8").toString("base64");
-  return `import base64, json\nrequest = json.loads(base64.b64decode("${encodedRequest}"))\n${script}`;
+  return [
+    "import base64, json, os",
+    `request = json.loads(base64.b64decode("${encodedRequest}"))`,
+    `os.environ.update(request.get("environment", {}))`,
+    script,
+  ].join("\n");
 }
 
 /** The host on which node.py runs, and the resource whose files it works on. */
@@ -135,6 +140,8 @@ export interface FileScriptTarget {
   readonly user: string;
   /** The id of the resource. It is part of the names of the staged and backup files. */
   readonly resource: string;
+  /** The node's name in Pacemaker, if this run has read it. */
+  readonly node?: string | undefined;
   /** The path of the interpreter that sudo runs. It is looked up on first use. */
   python?: string;
 }
@@ -143,9 +150,11 @@ export interface FileScriptTarget {
  * Returns the state of the files on a node, together with the node's name and its view of the cluster. Changes nothing.
  */
 export async function inspectFiles(target: FileScriptTarget, request: FileInspectionRequest): Promise<FileInspection> {
+  // With this variable, crm_node does not ask the controller. On the DC, that pauses for a second after a change of marks.
+  const environment = target.node === undefined ? {} : { OCF_RESKEY_CRM_meta_on_node: target.node };
   const response = await runFileScript<Partial<FileInspection> & ProblemResponse>(
     target,
-    { do: "look", ...request },
+    { do: "look", environment, ...request },
     true,
     60,
   );
