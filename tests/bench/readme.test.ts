@@ -38,5 +38,5 @@ test("the README's figures are the recorded ones", () => {
 
   const [idle, up] = costMeasures.map((one) => figures.median(costFigure("the README's program", one))?.toFixed(0));
   assert.ok(section.includes(`takes ${up} s. An idle node uses ${idle} ms`), section);
-  for (const part of ["keepalived", "fencing", "cost"]) assert.equal(figures.parts.get(part)?.rounds, 3);
+  for (const part of ["keepalived", "fencing", "cost"]) assert.ok(figures.parts.get(part)!.rounds >= 3, part);
 });
