@@ -96,17 +96,13 @@ def main():
       .join("")}</resources></configuration></cib>`;
 
   for (const note of ["new", "grüße"])
-    test(
-      `the runner finds the bundled modules, and calls pcs once for three changes to "${note}"`,
-      needsPython36,
-      async (t) => {
-        const { stage, calls } = await withPcs(t);
-        assert.deepEqual(await stage(ids.map((id) => ["resource", "meta", id, `note=${note}`])), {
-          diff: `<diff>${cib(note)}</diff>\n`,
-        });
-        assert.equal(calls(), "ahead.xml a\n");
-      },
-    );
+    test(`the runner finds the bundled modules, and stages three changes to "${note}"`, needsPython36, async (t) => {
+      const { stage, calls } = await withPcs(t);
+      assert.deepEqual(await stage(ids.map((id) => ["resource", "meta", id, `note=${note}`])), {
+        diff: `<diff>${cib(note)}</diff>\n`,
+      });
+      assert.equal(calls(), ids.map((id) => `ahead.xml ${id}\n`).join(""));
+    });
 
   test("a refused command is reported with the error output of pcs", needsPython36, async (t) => {
     const { stage } = await withPcs(t);

@@ -26,7 +26,6 @@ const dumps: ((cib: string) => string)[] = [
 const failures = fc.record({
   dump: fc.constantFrom(...dumps),
   code: fc.constantFrom(1, 2, 64, 78),
-  hasStderr: fc.boolean(),
 });
 
 type Scenario = (cluster: FakeCluster, print: (text: string) => void) => Promise<unknown>;
@@ -47,7 +46,7 @@ async function failEachCommand(scenario: Scenario, plainSecret: string): Promise
   const done = new Set<string>();
   const shell = new StubShell();
   let printed = "";
-  for (const { dump, code, hasStderr } of fc.sample(failures, { seed: 1, numRuns: 100 })) {
+  for (const { dump, code } of fc.sample(failures, { seed: 1, numRuns: 200 })) {
     const cluster = new FakeCluster(["node-01"], shell);
     cluster.edit(
       `resource create other ${dummy} fake=PLANTED-in-the-cib password=PLANTED-by-its-name`,
@@ -63,7 +62,7 @@ async function failEachCommand(scenario: Scenario, plainSecret: string): Promise
       if (failed !== undefined) return undefined;
       const text = `${diagnosis}\n${dump(cluster.cib())}\n${plainSecret}`;
       const results = [
-        { code, stdout: text, stderr: hasStderr ? text : "" },
+        ...[text, ""].map((stderr) => ({ code, stdout: text, stderr })),
         ...stagingFailures(stdin, text).map((stdout) => ({ code: 0, stdout, stderr: "" })),
       ];
       const keys = results.map((_, index) => `${argv.join(" ")} ${stdin.slice(0, 40)} ${index}`);
