@@ -140,7 +140,7 @@ export interface FileScriptTarget {
   readonly user: string;
   /** The id of the resource. It is part of the names of the staged and backup files. */
   readonly resource: string;
-  /** The node's name in Pacemaker, if this run has read it. */
+  /** The host's node name in Pacemaker, if an earlier `crm_node --name` has returned it. */
   readonly node?: string | undefined;
   /** The path of the interpreter that sudo runs. It is looked up on first use. */
   python?: string;
@@ -150,7 +150,8 @@ export interface FileScriptTarget {
  * Returns the state of the files on a node, together with the node's name and its view of the cluster. Changes nothing.
  */
 export async function inspectFiles(target: FileScriptTarget, request: FileInspectionRequest): Promise<FileInspection> {
-  // With this variable, crm_node does not ask the controller. On the DC, that pauses for a second after a change of marks.
+  // `crm_node --name` prints this variable if it is set, instead of asking pacemaker-controld. On the DC, that daemon can
+  // take a second or more to answer after a change of crm_config, such as a new owner mark.
   const environment = target.node === undefined ? {} : { OCF_RESKEY_CRM_meta_on_node: target.node };
   const response = await runFileScript<Partial<FileInspection> & ProblemResponse>(
     target,

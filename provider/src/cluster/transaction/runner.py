@@ -150,7 +150,7 @@ def delete(cib, xpaths):
     tree = etree.fromstring(text(cib).encode())
     has_references = tree.xpath("boolean(//@id-ref)")
     for xpath in xpaths:
-        # To look for what there is none of takes longer than all the rest.
+        # The search for id-ref attributes is the slowest part of the XPath, so it is left out if the CIB has none.
         for found in tree.xpath(xpath if has_references else xpath.replace("@id=//@id-ref", "false()")):
             found.getparent().remove(found)
     write(cib, etree.tostring(tree, encoding="unicode"))

@@ -70,7 +70,11 @@ export function findOutages(
   };
 }
 
-/** Returns the silences during which one of the attempts began. The silences must be sorted by time. */
+/**
+ * Returns those periods without a greeting in which the drill's client began one of the given connection attempts.
+ *
+ * @param silences the periods without a greeting, sorted by time
+ */
 function whereAttemptsBegan(silences: readonly Outage[], attempts: readonly ClientProbe[]): Set<Outage> {
   const beginnings = attempts.map(({ began }) => began).sort((a, b) => a - b);
   let next = 0;
