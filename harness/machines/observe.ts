@@ -40,11 +40,15 @@ export async function waitSettled(lab: Lab, nodes = clusterNodes): Promise<void>
   await waitOn(lab, nodes[0]!, "a complete and idle cluster", script.join(" && "));
 }
 
-/** Waits until either node could take over from the other. Returns the active one. */
+/**
+ * Waits until either node could take over from the other. Returns the active one. A replica that has just caught up
+ * gets its promotion score only from the next monitor of DRBD's agent.
+ */
 export async function waitRedundant(lab: Lab, nodes = clusterNodes): Promise<string> {
   const script =
     "grep -q 'cs:Connected .*Primary.* ds:UpToDate/UpToDate' /proc/drbd && " +
-    "! cibadmin --query --scope constraints | grep -q drbd-fence-by-handler-";
+    "! cibadmin --query --scope constraints | grep -q drbd-fence-by-handler- && " +
+    `[ "$(cibadmin --query --scope status | grep -c 'name="master-[^"]*" value="10000"')" -ge 2 ]`;
   await waitOn(lab, nodes[0]!, "two replicas in sync", script);
   await waitSettled(lab, nodes);
   return nodes[(await query(lab, nodes[0]!, "cat /proc/drbd")).includes("ro:Primary/") ? 0 : 1]!;
