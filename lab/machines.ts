@@ -17,7 +17,7 @@ import { nodePaths } from "./paths";
 import { clientAddress, clientName, containersAmong, virtualAmong, type LabPlan, type NodePlan } from "./plan";
 import { bareRecipe, packageSource, recipeOf } from "./recipes";
 import { waitMachineBooted } from "./virtual/boot";
-import { makeDisks } from "./virtual/disks";
+import { makeDisks, replaceSecondDisk, secondDiskBytes } from "./virtual/disks";
 import { waitUntil } from "./wait";
 
 /** Writes what a machine needs before its first boot. */
@@ -74,19 +74,23 @@ export async function waitBooted(
   });
 }
 
-/** Replaces a node by a new machine with the same name and address. Returns its new ed25519 host key. */
+/** Replaces a node by a new machine with the same name, address and disk size. Returns its new ed25519 host key. */
 export async function rebuildMachine(lab: Lab, name: string): Promise<string> {
   const node = lab.nodes.find((candidate) => candidate.name === name);
   if (!node) throw new Error(`Lab ${lab.name} has no ${name}.`);
   await powerOff(lab.name, name);
   const paths = nodePaths(lab.name, name);
+  const diskBytes = secondDiskBytes(lab.name, name);
   await run(["umount", "--recursive", paths.root]);
   rmSync(paths.dir, { recursive: true });
   const base = basePath(lab.suite, recipeOf(lab, node));
   const root = await mountRoot(lab.name, name, base);
   const publicKey = await readFile(`${lab.privateKeyPath}.pub`, "utf8");
   await writeMachineFiles(root, lab, node, publicKey);
-  if (node.isVirtual) await makeDisks(lab.name, node);
+  if (node.isVirtual) {
+    await makeDisks(lab.name, node);
+    replaceSecondDisk(lab.name, name, diskBytes);
+  }
   await startNode(lab, name);
   await waitBooted(lab, [node]);
   const [key = ""] = readHostKeys(root);

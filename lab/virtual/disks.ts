@@ -26,10 +26,13 @@ export async function makeDisks(lab: string, node: NodePlan, signal?: AbortSigna
   for (const path of [disks, systemDisk, secondDisk]) chownSync(path, kernelUser, kernelUser);
 }
 
-/** Gives a machine that is off a blank second disk of the same size. */
-export function replaceSecondDisk(lab: string, node: string): void {
+/** Returns the size of the second disk, or that of a new one if the machine has none. */
+export const secondDiskBytes = (lab: string, node: string): number =>
+  statSync(virtualPaths(lab, node).secondDisk, { throwIfNoEntry: false })?.size ?? blankBytes;
+
+/** Gives a machine that is off a blank second disk, by default of the same size. */
+export function replaceSecondDisk(lab: string, node: string, bytes = secondDiskBytes(lab, node)): void {
   const { secondDisk } = virtualPaths(lab, node);
-  const bytes = statSync(secondDisk, { throwIfNoEntry: false })?.size ?? blankBytes;
   writeFileSync(secondDisk, "");
   truncateSync(secondDisk, bytes);
 }

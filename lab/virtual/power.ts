@@ -26,6 +26,8 @@ export function kernelArguments(lab: string, node: NodePlan): string[] {
     `ubd0=/mnt/${basename(systemDisk)}`,
     `ubd1=/mnt/${basename(secondDisk)}`,
     "root=/dev/ubda",
+    // Linux allows this by default, but the lab's minimal configuration does not. Debian 12's resize2fs needs it.
+    "bdev_allow_write_mounted=1",
     "rw",
     // Without gro, TCP stalls.
     `vec0:transport=tap,ifname=${node.name},gro=1,mac=${macAddress(node)}`,
