@@ -49,7 +49,7 @@ export async function waitRedundant(lab: Lab, nodes = clusterNodes): Promise<str
     "grep -q 'cs:Connected .*Primary.* ds:UpToDate/UpToDate' /proc/drbd && " +
     "! cibadmin --query --scope constraints | grep -q drbd-fence-by-handler- && " +
     `[ "$(cibadmin --query --scope status | grep -c 'name="master-[^"]*" value="10000"')" -ge 2 ]`;
-  await waitOn(lab, nodes[0]!, "two replicas in sync", script);
+  await waitOn(lab, nodes[0]!, "two replicas that are in sync and can be promoted", script);
   await waitSettled(lab, nodes);
   return nodes[(await query(lab, nodes[0]!, "cat /proc/drbd")).includes("ro:Primary/") ? 0 : 1]!;
 }

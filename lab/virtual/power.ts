@@ -26,7 +26,8 @@ export function kernelArguments(lab: string, node: NodePlan): string[] {
     `ubd0=/mnt/${basename(systemDisk)}`,
     `ubd1=/mnt/${basename(secondDisk)}`,
     "root=/dev/ubda",
-    // Linux allows this by default, but the lab's minimal configuration does not. Debian 12's resize2fs needs it.
+    // Debian 12's resize2fs opens a mounted block device for writing. The lab's kernel is built without
+    // CONFIG_BLK_DEV_WRITE_MOUNTED, and would refuse that.
     "bdev_allow_write_mounted=1",
     "rw",
     // Without gro, TCP stalls.

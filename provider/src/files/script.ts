@@ -150,8 +150,8 @@ export interface FileScriptTarget {
  * Returns the state of the files on a node, together with the node's name and its view of the cluster. Changes nothing.
  */
 export async function inspectFiles(target: FileScriptTarget, request: FileInspectionRequest): Promise<FileInspection> {
-  // `crm_node --name` prints this variable if it is set, instead of asking pacemaker-controld. On the DC, that daemon can
-  // take a second or more to answer after a change of crm_config, such as a new owner mark.
+  // The script runs `crm_node --name`, which asks pacemaker-controld unless OCF_RESKEY_CRM_meta_on_node is set.
+  // On the DC, pacemaker-controld can take a second or more to answer after this provider has changed crm_config.
   const environment = target.node === undefined ? {} : { OCF_RESKEY_CRM_meta_on_node: target.node };
   const response = await runFileScript<Partial<FileInspection> & ProblemResponse>(
     target,
