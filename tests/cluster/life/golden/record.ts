@@ -11,8 +11,9 @@
  * `requires`, it gets a hot standby with required services instead (format 4), and with `acceptsMail` a cold standby
  * with a service on every node (format 5). With `agents`, it gets a health check, a grace period and the automatic drain
  * (format 6), and with `readme` the README's program with a `postfix` input (format 7). With `marks`, that program also
- * has a fencing device that lacks the plug of node-02, and node-03 misses a change of the files (format 8). Add the name
- * to `recordings` in recording.ts.
+ * has a fencing device that lacks the plug of node-02, and node-03 misses a change of the files (format 8). With
+ * `takeover`, it gets a hot standby with `waitForFencing: false` and `verifySync: false` (format 9). Add the name to
+ * `recordings` in recording.ts.
  *
  * A lab with `--stage bare --nodes 3 --virtual 2` gets a watchdog and a replicated spool (format 4). Its disks and
  * certificates are not recorded: tests/cluster/formation/replicated.test.ts opens that state.
@@ -129,12 +130,24 @@ new pacemaker.StonithDevice("power", {
 }, { dependsOn: smtp });
 `;
 
+const withTakeover = `
+const smtp = new pacemaker.SmtpStack("smtp", {
+  connection, ip, cidrNetmask, standby: "hot", healthCheck: { acceptsMail: true, network: true }, gracePeriod: "10s",
+  waitForFencing: false, verifySync: false, meta: { "resource-stickiness": 100 },
+  postfix: { main: { smtpd_banner: "$myhostname recorded" } },
+});
+new pacemaker.LocationConstraint("smtp-location", {
+  connection, resource: smtp.floatingIp, node: "node-01", score: 1000,
+});
+`;
+
 const variants: Readonly<Record<string, string>> = {
   requires: withRequires,
   acceptsMail: withAcceptsMail,
   agents: withAgents,
   readme: fromReadme,
   marks: withMarks,
+  takeover: withTakeover,
 };
 
 /** Files that are newer than this one were written while the program ran. */
@@ -214,7 +227,7 @@ function modulesOf(t: TestContext, checkout: string): string {
 const [labName, name, givenCheckout = REPO, variant] = process.argv.slice(2);
 if (!labName || !name || !/^[\w-]+$/.test(name) || (variant !== undefined && !Object.hasOwn(variants, variant))) {
   console.error(
-    "Usage: record.ts LAB NAME [CHECKOUT [requires|acceptsMail|agents|readme|marks]], with a NAME such as format-3",
+    "Usage: record.ts LAB NAME [CHECKOUT [requires|acceptsMail|agents|readme|marks|takeover]], with a NAME such as format-3",
   );
   process.exit(2);
 }
