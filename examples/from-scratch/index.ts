@@ -2,14 +2,20 @@ import * as pulumi from "@pulumi/pulumi";
 import * as pacemaker from "pulumi-pacemaker";
 import { fastTakeover } from "./fastTakeover";
 import { declareDevices, type Fencing } from "./fencing";
+import { withoutQuorum } from "./withoutQuorum";
 
 const config = new pulumi.Config();
-const isFenced = !config.getBoolean("withoutFencing");
+const waitsForQuorum = config.getBoolean("waitForQuorum") ?? true;
+const isFenced = waitsForQuorum && !config.getBoolean("withoutFencing");
 const device = isFenced ? config.getObject<Fencing>("fencing") : undefined;
 const watchdog = config.getObject<boolean | pacemaker.WatchdogArgs>("watchdog");
 if (isFenced && !device && !watchdog)
-  throw new pulumi.RunError('Set "watchdog" to true, describe a device in "fencing", or both. See README.md.');
-const fast = config.getBoolean("fastTakeover") ? fastTakeover : undefined;
+  throw new pulumi.RunError(
+    'Set "waitForQuorum" to false. Or set "watchdog" to true, describe a device in "fencing", or both. See README.md.',
+  );
+if (!waitsForQuorum && (watchdog || config.get("fencing") !== undefined))
+  throw new pulumi.RunError('A relay with "waitForQuorum" false has no fencing, so remove "watchdog" and "fencing".');
+const fast = !waitsForQuorum ? withoutQuorum : config.getBoolean("fastTakeover") ? fastTakeover : undefined;
 const packages = config.getObject<string[]>("packages") ?? [];
 const main = config.getObject<Record<string, string>>("postfix");
 const tls = config.getSecretObject<{ key: string; cert: string }>("tls");
@@ -24,7 +30,7 @@ const cluster = new pacemaker.Cluster("mail", {
 const { connection } = cluster;
 
 const fencing = device ? declareDevices(cluster, device, Boolean(watchdog)) : [];
-if (!isFenced)
+if (!isFenced && waitsForQuorum)
   fencing.push(new pacemaker.ClusterProperties("no-fencing", { connection, properties: { "stonith-enabled": false } }));
 
 const smtp = new pacemaker.SmtpStack(
@@ -37,7 +43,7 @@ const smtp = new pacemaker.SmtpStack(
     healthCheck: { acceptsMail: true, network: true },
     gracePeriod: "10s",
     autoDrain: true,
-    waitForFencing: !isFenced || (config.getBoolean("waitForFencing") ?? false),
+    ...(waitsForQuorum && { waitForFencing: !isFenced || (config.getBoolean("waitForFencing") ?? false) }),
     meta: { "resource-stickiness": 100 },
     postfix: main || tls ? { main, tls } : undefined,
     ...fast?.stack,

@@ -9,19 +9,24 @@ export interface HealthCheckTiming {
   readonly failures: number;
   readonly acceptsMail?: boolean;
   readonly network?: boolean;
+  /** Whether the stack has `waitForQuorum: false`. */
+  readonly hasGate?: boolean;
 }
 
 /**
- * The monitor's `OCF_CHECK_LEVEL` has `acceptsMail` in its tens, and `network` in its ones. They are no parameters of the
- * agent, because the preview would compare those with the metadata of the agent that an earlier release has installed.
+ * The monitor's `OCF_CHECK_LEVEL` has `acceptsMail` in its tens, and in its ones 1 for `network`, or 2 with a gate too.
+ * They are no parameters of the agent, because the preview would compare those with the metadata of the agent that an
+ * earlier release has installed.
  */
 export function testsAtLevel(level: number): { acceptsMail: boolean; network: boolean } {
   return { acceptsMail: level >= 10, network: level % 10 > 0 };
 }
 
+export const keepsGateAtLevel = (level: number): boolean => level % 10 === 2;
+
 /** Returns the operations of a health check primitive. */
 export function healthCheckOperations(timing: HealthCheckTiming): AgentOperations {
-  const level = (timing.acceptsMail ? 10 : 0) + (timing.network ? 1 : 0);
+  const level = (timing.acceptsMail ? 10 : 0) + (timing.hasGate ? 2 : timing.network ? 1 : 0);
   return agentOperations({
     interval: timing.interval,
     timeout: monitorTimeout(timing),

@@ -8,8 +8,9 @@ import { isPackageAgent, packageAgent } from "./healthCheck";
  * - `grace`: runs with the address, and delays a planned stop until the sessions have ended.
  * - `noreset`: runs on every node, and keeps the kernel from refusing clients while Postfix does not listen.
  * - `drain`: runs on every node, and delivers the mail of a node where Postfix does not run.
+ * - `gate`: starts before the address, and waits for the health check while a node is missing. See gate.ts.
  */
-export type StackAgentTask = "grace" | "noreset" | "drain";
+export type StackAgentTask = "grace" | "noreset" | "drain" | "gate";
 
 /** Returns the id of a task's resource, such as "smtp_grace" for the service "smtp_service". */
 export function stackAgentId(service: string, task: StackAgentTask): string {

@@ -288,6 +288,19 @@ export function removeMarkedProperty(id: string): PcsCommand {
   return deleteByXPath(removalXPath(`//crm_config/*[@id="${clusterMarksSetId}"]`, anyOf("id", [id])));
 }
 
+/** Sets a resource default in a set of its own, whose id is the mark. It has the lowest score, so any other set overrides it. */
+export function writeMarkedDefault(id: string, name: string, value: string): PcsCommand {
+  const pair = formatPairs([{ id: `${id}-${name}`, name, value }]);
+  return mergeInto(
+    "rsc_defaults",
+    `<meta_attributes id="${escapeXml(id)}" score="-INFINITY">${pair}</meta_attributes>`,
+  );
+}
+
+export function removeMarkedDefault(id: string): PcsCommand {
+  return deleteByXPath(`//rsc_defaults/*[@id="${id}"]`);
+}
+
 /** Sets a mark of a node, in the set that pcs and crm_attribute use too. */
 export function writeNodeMark(nodeId: string, name: string, value: string): PcsCommand {
   return mergeInto("nodes", `<node id="${escapeXml(nodeId)}">${formatNodeSet(`nodes-${nodeId}`, name, value)}</node>`);

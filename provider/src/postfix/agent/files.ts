@@ -68,14 +68,14 @@ export interface DrainSettings {
 }
 
 /**
- * Returns the input `files` for the agents of a stack. It always has all four launchers, because Pulumi updates the files
+ * Returns the input `files` for the agents of a stack. It always has all five launchers, because Pulumi updates the files
  * before it stops an agent that has left the program.
  */
 export function agentFiles(
   ids: AgentIds,
   { hasGrace = false, drain }: { hasGrace?: boolean; drain?: DrainSettings | undefined } = {},
 ): Record<string, { content: string; mode: string }> {
-  const launchers = (["check", "grace", "noreset", "drain"] as const).map((task) => {
+  const launchers = (["check", "grace", "noreset", "drain", "gate"] as const).map((task) => {
     const settings = task === "drain" && drain ? `export DRAIN_SETTINGS=${quoteArgv([JSON.stringify(drain)])}\n` : "";
     const content = reference(
       "launcher",

@@ -22,6 +22,10 @@ metadata() {
     parameter port integer 1 'The TCP port of the dialogue'
     parameter timeout integer 1 'The seconds to wait for each reply'
     parameter failures integer 1 'How many dialogues must fail in a row'
+  elif [ "$task" = gate ]; then
+    describe 'Gate of a floating address' 'While a node is missing, waits for the health check to allow the address here'
+    parameter task string 1 gate
+    parameter check string 1 'The id of the health check'
   else
     describe 'Planned moves and queues of Postfix' "Lets clients wait during a move, or delivers a passive node's mail"
     parameter task string 1 'grace, noreset or drain'

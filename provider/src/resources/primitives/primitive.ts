@@ -16,6 +16,7 @@ import { maxDisruptionSchema, objectSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { asStrings, attributes, checkOwnId, id, strandedMail, text, unit, rejectInput } from "../../lifecycle/schema";
 import { assertChangedAddressIsFree, declaredAddress } from "./declaredAddress";
+import { planGate, removeGateMarks } from "./gate";
 import { importedMeta, importedValues } from "./importedInputs";
 import { readOptions } from "./optionSpellings";
 import { primitiveLifecycle } from "./lifecycle";
@@ -53,6 +54,7 @@ type Inputs = z.output<typeof schema>;
 
 const lifecycle = primitiveLifecycle<Inputs>({
   toDeclaredPrimitive,
+  planBeside: planGate,
   assertNoConflict(cib, inputs) {
     assertNoDuplicate(cib, inputs);
     assertWholeUtilization(cib, inputs);
@@ -96,6 +98,11 @@ export const primitive = define<PrimitiveOutputs>()({
     if (inputs.spoolOf !== undefined && !session.isShadow)
       await checkSpool(session, await observeRecent(session), inputs, previous, false);
     return lifecycle.apply(request);
+  },
+
+  async delete(request) {
+    await lifecycle.delete(request);
+    await removeGateMarks(request.session, request.state);
   },
 
   requiredFiles: ({ agent }) => agentPaths(String(agent)),

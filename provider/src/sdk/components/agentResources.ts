@@ -27,6 +27,8 @@ export interface AgentOwner {
   readonly connection: pulumi.Input<ConnectionArgs>;
   readonly adopt: pulumi.Input<"update" | undefined>;
   readonly files: SynchronizedFiles;
+  /** The gate, on which all other agents depend. */
+  readonly gate?: Primitive;
 }
 
 /**
@@ -40,7 +42,11 @@ export function declareAgentFiles(
   options: pulumi.CustomResourceOptions,
 ): AgentOwner | undefined {
   const hasGrace = args.gracePeriod !== undefined;
-  const tasks = [...(hasGrace ? (["grace", "noreset"] as const) : []), ...(drain ? (["drain"] as const) : [])];
+  const tasks = [
+    ...(hasGrace ? (["grace", "noreset"] as const) : []),
+    ...(drain ? (["drain"] as const) : []),
+    ...(args.waitForQuorum === false ? (["gate"] as const) : []),
+  ];
   const agents = [
     ...(args.healthCheck ? [check] : []),
     ...tasks.map((task) => deriveFromId(service, (id) => stackAgentId(id, task))),
@@ -108,11 +114,12 @@ export function identifyTask(owner: AgentOwner, serviceId: pulumi.Input<string>,
 export type AgentInputs = Pick<PrimitiveArgs, "agent" | "options" | "operations" | "meta">;
 
 export function declareAgent(
-  { connection, adopt, parent, files }: AgentOwner,
+  { connection, adopt, parent, files, gate }: AgentOwner,
   { id, name }: AgentIdentity,
   inputs: AgentInputs,
 ): Primitive {
-  return new Primitive<string>(name, { connection, adopt, resourceId: id, ...inputs }, { parent, dependsOn: [files] });
+  const dependsOn = gate ? [files, gate] : [files];
+  return new Primitive<string>(name, { connection, adopt, resourceId: id, ...inputs }, { parent, dependsOn });
 }
 
 /** Declares an agent's primitive, and the clone that runs it on every node. */

@@ -11,7 +11,6 @@ import {
 } from "../../model/stackAgents";
 import { ColocationConstraint } from "../colocationConstraint";
 import { OrderConstraint } from "../orderConstraint";
-import { deriveFromReferences } from "../reference";
 import {
   declareAgent,
   declareClonedAgent,
@@ -22,6 +21,7 @@ import {
 } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { inputError } from "./errorWithoutStack";
+import { addressAndMembers } from "./members";
 import type { StackContext } from "./stackContext";
 
 /**
@@ -90,10 +90,7 @@ export function declareGracePeriod(owner: AgentOwner, { args, ids, listeningPort
     resourceId: deriveFromId(serviceId, (id) => graceConstraintIds(id)[kind]),
   });
   return (floatingIp, service) => {
-    const resources = deriveFromReferences(
-      { address: floatingIp.resourceId, others: members },
-      ({ address, others = [] }) => [address, ...others.map((one) => (typeof one === "string" ? one : one.id)).sort()],
-    );
+    const resources = addressAndMembers(floatingIp, members);
     const parts = {
       grace: resource,
       noreset: clone,

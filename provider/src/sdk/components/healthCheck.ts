@@ -16,6 +16,7 @@ import { LocationConstraint } from "../locationConstraint";
 import { declareClonedAgent, identifyAgent, lastToStart, type AgentOwner, type BindAgents } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { inputError } from "./errorWithoutStack";
+import { bindGate } from "./gate";
 import type { StackContext } from "./stackContext";
 import type { HealthCheckArgs } from "./stackArgs";
 
@@ -80,7 +81,7 @@ function assertStopTimeoutIsLongEnough(name: string, stop: string | undefined): 
 function resolveSettings(
   name: string,
   args: HealthCheckArgs,
-  { listeningPorts, args: { timeouts } }: StackContext,
+  { listeningPorts, args: { timeouts, waitForQuorum } }: StackContext,
 ): pulumi.Output<HealthCheckTiming & { port: number }> {
   const inputs = pulumi.all([pulumi.output(args), listeningPorts, pulumi.output(timeouts)]);
   return inputs.apply(([healthCheck, ports, serviceTimeouts]) => {
@@ -93,13 +94,14 @@ function resolveSettings(
       port: healthCheck.port ?? defaultCheckPort(ports),
       acceptsMail: healthCheck.acceptsMail ?? healthCheckDefaults.acceptsMail,
       network: healthCheck.network ?? healthCheckDefaults.network,
+      hasGate: waitForQuorum === false,
     };
   });
 }
 
 /**
  * Declares the check's primitive and clone, the location rule that keeps the address off a node that
- * the check has banned, and the preference for nodes that can run the check.
+ * the check has banned, the preference for nodes that can run the check, and the constraints of a gate.
  */
 export function declareHealthCheck(
   owner: AgentOwner,
@@ -135,6 +137,7 @@ export function declareHealthCheck(
   const preference = (id: string) => healthCheckPreference(id, spool?.replicate !== undefined);
   return (address, service) => [
     ban,
+    ...(owner.gate ? bindGate(owner, stack, { gate: owner.gate, checkClone: clone, address }) : []),
     new ColocationConstraint(
       `${check.name}-preferred`,
       {

@@ -19,6 +19,17 @@ const idsAt = (members: Members, ...wanted: string[]): string[] =>
 /** Returns the ids of the members that start next to the address, in start order. */
 export const networkMemberIds = (members: Members): string[] => idsAt(members, "beforeAddress", "afterAddress");
 
+/** Returns the id of the address, followed by those of the further members in alphabetical order. */
+export function addressAndMembers(
+  { resourceId }: { readonly resourceId: pulumi.Output<string> },
+  members: SmtpStackArgs["members"],
+): pulumi.Output<string[]> {
+  return deriveFromReferences({ address: resourceId, others: members }, ({ address, others = [] }) => [
+    address,
+    ...others.map((one) => (typeof one === "string" ? one : one.id)).sort(),
+  ]);
+}
+
 /**
  * Returns the ids of the group's members in start order. The Output fails if a `place` is invalid, or if a member
  * follows a hot-standby Postfix.

@@ -12,6 +12,7 @@ import { declareAgentFiles } from "./agentResources";
 import { declareAutoDrain, drainSettings, validateAutoDrain, wantsAutoDrain } from "./autoDrain";
 import { declareConfiguration } from "./configuration";
 import { validateWaitForFencing } from "./earlyTakeover";
+import { validateWaitForQuorum, withGate } from "./gate";
 import { declareGracePeriod, validateGracePeriod } from "./gracePeriod";
 import { declareHealthCheck, validateHealthCheck } from "./healthCheck";
 import { declareRequiredServices, parseRequires } from "./requiredServices";
@@ -67,23 +68,28 @@ export class SmtpStack extends pulumi.ComponentResource {
     validatePlacementArgs(name, { ...placement, resourceId: stack.ids.ip });
     const endParts = collectParts(this, stack.connection);
 
-    // 1. The address. A spool comes first, because its checks can refuse the whole stack.
+    // 1. The address. A spool or a gate comes first, because its checks can refuse the whole stack.
     const spool = args.spool && declareSpool(stack, args.spool, requires);
-    const afterSpool = spool ? childOptions(this, spool.checked) : { parent: this };
-    const address = new FloatingIp(`${name}_ip`, addressInputs(stack), afterSpool);
+    const gated =
+      args.waitForQuorum === false
+        ? withGate(declareAgentFiles(stack, undefined, { parent: this })!, stack)
+        : undefined;
+    const checked = spool?.checked ?? (gated && [gated.gate]);
+    const afterChecks = checked ? childOptions(this, checked) : { parent: this };
+    const address = new FloatingIp(`${name}_ip`, addressInputs(stack), afterChecks);
     // `prefers` and `avoids` become location constraints on the FloatingIp, because hot standby has no group in the CIB.
     const locations = createLocationConstraints(address, `${name}_ip`, placement, options?.retainOnDelete);
 
     // 2. The service, after everything that must exist when Postfix starts.
     const required = declareRequiredServices(stack, requires, spool ? [address, spool.files] : [address]);
-    const configuration = args.postfix && declareConfiguration(stack, args.postfix, required, afterSpool);
+    const configuration = args.postfix && declareConfiguration(stack, args.postfix, required, afterChecks);
     const draining = wantsAutoDrain(args) ? drainSettings(stack, requires, required.ids) : undefined;
-    const owner = declareAgentFiles(stack, draining, afterSpool);
+    const owner = gated ?? declareAgentFiles(stack, draining, afterChecks);
     const grace = owner && args.gracePeriod !== undefined ? declareGracePeriod(owner, stack) : undefined;
     const check = owner && args.healthCheck && declareHealthCheck(owner, stack, args.healthCheck, address);
     const drain = owner && draining && declareAutoDrain(owner, stack);
     // A node that cannot run the agents refuses their files, before Postfix is taken over.
-    const needs = [spool?.files, required.services, configuration, owner?.files];
+    const needs = [spool?.files, required.services, configuration, owner?.files, gated?.gate];
     const service = new SystemdResource(`${name}_service`, serviceInputs(stack), childOptions(this, needs));
 
     // 3. The group, which starts the two in that order. The agents and constraints exist for as long as it does.
@@ -126,6 +132,7 @@ function validateArgs(name: string, args: SmtpStackArgs): RequiredServiceArgs[] 
   const requiredEntries = parseRequires(name, args.requires, args.spool !== undefined);
   if (args.gracePeriod !== undefined) validateGracePeriod(name, args.gracePeriod);
   validateAutoDrain(name, args, requiredEntries);
+  validateWaitForQuorum(name, args);
   validateWaitForFencing(name, args);
   return requiredEntries;
 }

@@ -61,6 +61,14 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    */
   waitForFencing?: boolean | undefined;
   /**
+   * False: the cluster has neither quorum nor fencing, so two machines are enough, and the last node that lives takes
+   * mail. A node that has lost its peers takes the address only if it reaches its network and no other machine serves
+   * there. Two nodes may have the address for some seconds, each with its own queue. This needs hot standby and
+   * `healthCheck.network`. It is refused with storage, a watchdog or a fencing device, and if the cluster has other
+   * resources that need quorum or fencing. Changing it restarts nothing. It cannot be an Output. Default true.
+   */
+  waitForQuorum?: boolean | undefined;
+  /**
    * The systemd services that Postfix needs, such as a milter, a content filter or Dovecot. They start before Postfix,
    * in this order, and stop after it. In hot standby or with `everyNode` they run on every node, and the address is
    * only where all of them run. Adding or removing one does not restart Postfix. Default: none.
