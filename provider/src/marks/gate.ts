@@ -1,5 +1,6 @@
 /** The marks that exist for as long as a gate does. They are defaults of the cluster, which any other set overrides. */
 import type { Cib } from "../model/cib";
+import { gateMetaDefault, gateProperties } from "../model/gate";
 import {
   removeMarkedDefault,
   removeMarkedProperty,
@@ -9,10 +10,7 @@ import {
 } from "../pcs/commands";
 
 /** The cluster properties, by the beginning of their ids. */
-const properties = {
-  "pulumi-no-quorum-": ["no-quorum-policy", "ignore"],
-  "pulumi-no-fencing-": ["stonith-enabled", "false"],
-} as const;
+const properties = { "pulumi-no-quorum-": "no-quorum-policy", "pulumi-no-fencing-": "stonith-enabled" } as const;
 
 /** The beginning of the id of a set of resource defaults. Unlike a meta attribute, it also covers further addresses. */
 export const gateDefaultsPrefix = "pulumi-keep-one-";
@@ -23,16 +21,15 @@ export const hasGateMarks = (cib: Cib, gate: string): boolean => planGateMarks(c
 export function planGateMarks(cib: Cib, gate: string, areWanted: boolean): PcsCommand[] {
   const defaults = gateDefaultsPrefix + gate;
   const marks = [
-    ...Object.entries(properties).map(([prefix, [name, value]]) => ({
+    ...Object.entries(properties).map(([prefix, name]) => ({
       id: prefix + gate,
-      command: areWanted ? writeMarkedProperty(prefix + gate, name, value) : removeMarkedProperty(prefix + gate),
+      command: areWanted
+        ? writeMarkedProperty(prefix + gate, name, gateProperties[name])
+        : removeMarkedProperty(prefix + gate),
     })),
     {
       id: defaults,
-      // By default, Pacemaker restarts a resource that it finds on two nodes.
-      command: areWanted
-        ? writeMarkedDefault(defaults, "multiple-active", "stop_unexpected")
-        : removeMarkedDefault(defaults),
+      command: areWanted ? writeMarkedDefault(defaults, ...gateMetaDefault) : removeMarkedDefault(defaults),
     },
   ];
   return marks.filter(({ id }) => cib.ids.has(id) !== areWanted).map(({ command }) => command);

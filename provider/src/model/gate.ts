@@ -12,6 +12,12 @@ export const isGate = (primitive: Pick<Primitive, "id" | "agent" | "options">): 
 
 export const gatesOf = (cib: Cib): Primitive[] => [...cib.primitives.values()].filter(isGate);
 
+/** The cluster properties that a gate needs. marks/gate.ts writes them. */
+export const gateProperties = { "no-quorum-policy": "ignore", "stonith-enabled": "false" } as const;
+
+/** The resource default that a gate needs. Without it, Pacemaker restarts a resource that it finds on two nodes. */
+export const gateMetaDefault = ["multiple-active", "stop_unexpected"] as const;
+
 /** The transient node attribute in which a health check publishes the state of its gate. decision/gate.py sets it. */
 export const gateAttribute = (check: string): string => `${check}_gate`;
 
