@@ -19,7 +19,7 @@ config:
     default: false
   waitForFencing:
     type: boolean
-    description: Take over only after a lost node is fenced. Two nodes need this
+    description: Take over only after a lost node is fenced. Two nodes with fencing need this
     default: false
   fastTakeover:
     type: boolean
