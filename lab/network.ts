@@ -17,7 +17,7 @@ import {
   type NodePlan,
 } from "./plan";
 
-const bridge = "lab0";
+export const bridge = "lab0";
 
 export function namespacePath(namespace: string): string {
   return `/run/netns/${namespace}`;
