@@ -1,4 +1,4 @@
-/** Looks at the guide's three nodes, and measures what the loss of one costs a client. */
+/** Looks at the three nodes of the guide's set-up with fencing, and measures what the loss of one costs a client. */
 import type { Lab } from "../../lab";
 import { waitUntil } from "../../lab/wait";
 import { startProber } from "../cluster/outage";

@@ -1,4 +1,4 @@
-/** The guide's program on three machines, without an admin host and a monitoring host. */
+/** The guide's program with fencing, on three machines, without an admin host and a monitoring host. */
 import type { TestContext } from "node:test";
 import type { Lab } from "../../lab";
 import { succeeded, type Project } from "../cluster";

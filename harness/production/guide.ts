@@ -1,4 +1,4 @@
-/** Follows docs/getting-started/production.md on a lab: three nodes, an admin host and a monitoring host. */
+/** Follows docs/getting-started/production.md on a lab: two or three nodes, an admin host and a monitoring host. */
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -11,7 +11,10 @@ import { nodePaths } from "../../lab/paths";
 import { REPO } from "../places";
 import { run, tarball } from "../install";
 
+/** The nodes of the set-up with fencing. */
 export const nodes = ["node-01", "node-02", "node-03"];
+/** The nodes of the recommended set-up. The third machine stays bare. */
+export const pair = nodes.slice(0, 2);
 export const adminHost = "node-04";
 export const monitoringHost = "node-05";
 
@@ -27,8 +30,6 @@ const replacements: [string | RegExp, string][] = [
   [/^ *pulumi up/gm, "npx pulumi-pacemaker preview\n$&"],
   [/pulumi (up|destroy)|apt-get (install|upgrade)/g, "$& --yes"],
 ];
-
-const fillIn = (block: string): string => replacements.reduce((text, [from, to]) => text.replaceAll(from, to), block);
 
 export const pathOn = (lab: Lab, host: string, path: string): string => join(nodePaths(lab.name, host).root, path);
 
@@ -53,29 +54,42 @@ function nodeUpdate(): string[] {
   return section.texts;
 }
 
+export type SetUp = "two plain machines" | "fencing";
+
 export class Guide {
   /** The blocks of commands that have not run yet. */
   readonly blocks = sectionsOf("docs/getting-started/production.md").flatMap(({ heading, texts }) =>
     (heading === "Monthly updates" ? [...nodeUpdate(), ...texts] : texts).map((text) => ({ heading, text })),
   );
 
-  constructor(private readonly lab: Lab) {}
+  /** The nodes of this set-up. */
+  readonly nodes: readonly string[];
+
+  constructor(
+    private readonly lab: Lab,
+    private readonly setUp: SetUp = "fencing",
+  ) {
+    this.nodes = setUp === "fencing" ? nodes : pair;
+  }
 
   /** Returns the next block, which must be below this heading. */
   take(heading: string): string {
     const block = this.blocks.shift();
     assert.equal(block?.heading, heading);
-    return fillIn(block.text);
+    return this.fillIn(block.text);
   }
 
   /** Returns the blocks below this heading that have not been taken. */
   section(heading: string): string[] {
-    return this.blocks.filter((block) => block.heading === heading).map(({ text }) => fillIn(text));
+    return this.blocks.filter((block) => block.heading === heading).map(({ text }) => this.fillIn(text));
   }
 
   /** Returns the commands that configure the stack. Containers have no watchdog, so they need the BMCs from the start. */
   configuration(): string {
-    return [...this.section("Configure the stack"), this.section("Add BMCs")[0]].join("");
+    const configure = this.section("Configure the stack").join("");
+    if (this.setUp !== "fencing") return configure;
+    const fencing = [...this.section("With fencing"), this.section("Add BMCs")[0]].join("");
+    return configure.replace("pulumi config set waitForQuorum false\n", () => fencing);
   }
 
   /** Runs the next block with the variables that the earlier ones have exported on that host. */
@@ -91,6 +105,15 @@ export class Guide {
   async makeProject(): Promise<void> {
     const script = `export CC=false CXX=false npm_config_audit=false npm_config_prefer_offline=true\n`;
     await run(pathOn(this.lab, adminHost, "root/mail"), "sh", "-ec", script + this.take("Make the project"));
+  }
+
+  private fillIn(block: string): string {
+    const ours = this.lab.nodes.filter(({ name }) => this.nodes.includes(name));
+    const targets = JSON.stringify(ours.map(({ address }) => `${address}:9664`));
+    const nameTargets = `sed -i '/:9664/s/\\[.*\\]/${targets}/' /etc/prometheus/prometheus.yml`;
+    return replacements
+      .reduce((text, [from, to]) => text.replaceAll(from, to), block)
+      .replace("promtool check", `${nameTargets}; $&`);
   }
 }
 

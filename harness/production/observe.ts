@@ -15,9 +15,11 @@ export function servedSerial(lab: Lab): Promise<string> {
   return runOn(lab, adminHost, `${client} | ${serialCommand}`);
 }
 
-/** Returns the alerts that are pending or fire, or "no data" until Prometheus has scraped all four targets. */
+/** Returns the alerts that are pending or fire, or "no data" until Prometheus has scraped all targets. */
 export async function readAlerts(lab: Lab): Promise<string[]> {
-  const query = `promtool query instant -o json http://localhost:9090 'ALERTS and on () count(up) == 4 or absent(count(up) == 4)'`;
+  // Each node is a target, and so is the floating address.
+  const query = `all="count(up) == $(grep -o :9664 /etc/prometheus/prometheus.yml | wc -l) + 1"
+    promtool query instant -o json http://localhost:9090 "ALERTS and on () $all or absent($all)"`;
   const series = JSON.parse(await runOn(lab, monitoringHost, query)) as { metric: Record<string, string> }[];
   return series
     .map(({ metric: { alertname = "no data", resource, node = resource } }) =>

@@ -1,4 +1,4 @@
-/** Each command of docs/getting-started/production.md in its order, with the packed package, certbot, pebble, Prometheus and BMCs. */
+/** Each command of docs/getting-started/production.md in its order, on two bare machines, with the packed package, certbot, pebble and Prometheus. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually, onlyOn } from "../../../harness/cluster";
@@ -6,30 +6,31 @@ import { underLoad } from "../../../harness/delivery/load";
 import { recipient } from "../../../harness/delivery/stack";
 import { missingAfter, startRelay } from "../../../harness/mail/relay";
 import { awaitAlerts } from "../../../harness/production/observe";
-import { adminHost, monitoringHost, nodes, runOn } from "../../../harness/production/guide";
-import { activeNode, check, deploy, deployCertificate, deployedSerial, freshGuideMachines } from "./deployedGuide";
+import { adminHost, pair, runOn } from "../../../harness/production/guide";
+import { assertAlerts } from "./alerts";
+import {
+  activeNode,
+  check,
+  deploy,
+  deployCertificate,
+  deployedSerial,
+  fencingBlocks,
+  freshGuideMachines,
+  installAlerts,
+  previewChange,
+} from "./deployedGuide";
 import { assertPreviews, changesNodes, commonChanges, host, set, type Change } from "./previews";
-import { quoteArgv } from "../../../provider/src/common/quote";
 
 const changes: Record<string, Change> = {
   ...commonChanges,
-  "fencing.package": [set("fencing.package", "sudo"), changesNodes],
-  "fencing.agent": [set("fencing.agent", "fence_missing"), /fence_missing/],
-  "fencing.options": [set("fencing.options.power_wait", "3"), /bmc-node-01 .*its options is a secret/s],
-  "fencing.bmcs": [set('fencing.bmcs["node-01"].password', "mistyped"), /The present device bmc-node-01 works/],
-  "fencing.plugs": [set('fencing.plugs["node-01"]', "4"), /either fencing.bmcs or fencing.plugs/],
-  watchdog: [set("watchdog", "true"), /no usable watchdog/],
-  withoutFencing: [set("withoutFencing", "true"), /bmc-node-01 +deleted/],
-  waitForFencing: [set("waitForFencing", "true"), /smtp_ip +changed/],
-  fastTakeover: [set("fastTakeover", "true"), /fast-takeover/],
-  "another host": [set(host(3), "192.0.2.15"), changesNodes],
-  "a replaced host": [set(host(0), "192.0.2.15"), changesNodes],
-  "a removed host": [["rm", "--path", host(2)], changesNodes],
+  watchdog: [set("watchdog", "true"), /Remove "watchdog"/],
+  "another host": [set(host(2), "192.0.2.13"), changesNodes],
+  "a replaced host": [set(host(0), "192.0.2.13"), changesNodes],
 };
 
 for (const suite of onlyOn("bookworm"))
   test(`the guide into production (${suite})`, async (t) => {
-    const { lab, bmcs, guide } = await freshGuideMachines(t, suite);
+    const { lab, guide } = await freshGuideMachines(t, suite, "two plain machines");
     const relay = await startRelay(lab);
     t.after(() => relay.stop());
     const configure = await deploy(guide);
@@ -40,22 +41,18 @@ for (const suite of onlyOn("bookworm"))
       assert.deepEqual(await missingAfter(relay, accepted, 180_000), []);
     }
 
-    await assertPreviews(t, changes, (change) =>
-      guide.run(`cp Pulumi.prod.yaml ~/saved.yaml; ${quoteArgv(["pulumi", "config", ...change])}
-        npx pulumi-pacemaker preview || :; mv ~/saved.yaml Pulumi.prod.yaml`),
-    );
+    await assertPreviews(t, changes, (change) => previewChange(guide, change));
 
     await t.test("a new and a renewed certificate reach every node, and no client sees an error", async () => {
       const first = await deployCertificate(lab, guide);
       // certbot's timer has none of the shell's variables.
       const renew = `systemd-run --wait --pipe ${guide.take("Renewal")}`;
       await withoutErrors(async () => assert.match(await runOn(lab, adminHost, renew), /~ 1 updated/));
-      assert.notEqual(await deployedSerial(lab), first);
+      assert.notEqual(await deployedSerial(lab, guide), first);
     });
 
     await t.test("a healthy cluster has no alert", async () => {
-      await guide.follow("Alerts", monitoringHost);
-      await guide.follow("Alerts", monitoringHost);
+      await installAlerts(lab, guide);
       await awaitAlerts(lab);
     });
 
@@ -63,9 +60,6 @@ for (const suite of onlyOn("bookworm"))
       const before = await activeNode(lab);
       await guide.follow("The first drill");
       assert.notEqual(await activeNode(lab), before);
-      const reports = await guide.follow("The first drill");
-      assert.deepEqual(reports.match(/(?<=^restarted \(new boot id\) +)\S.*/gm), nodes);
-      assert.deepEqual(bmcs.power.switchedOff, nodes);
       const active = await activeNode(lab);
       await withoutErrors(async () => {
         const begin = guide.take("Monthly updates");
@@ -73,7 +67,7 @@ for (const suite of onlyOn("bookworm"))
         assert.match(
           await guide.run(
             begin,
-            nodes.find((node) => node !== active),
+            pair.find((node) => node !== active),
           ),
           new RegExp(`^ *<node name="${active}".*>\n$`),
         );
@@ -85,7 +79,7 @@ for (const suite of onlyOn("bookworm"))
     });
 
     await t.test("a new state and passphrase take the running relay over", async () => {
-      const running = () => Promise.all(nodes.map((node) => runOn(lab, node, "pidof corosync master")));
+      const running = () => Promise.all(pair.map((node) => runOn(lab, node, "pidof corosync master")));
       const before = await running();
       await guide.run("mkdir ~/lost; mv ~/.pulumi ~/.mail-passphrase ~/lost; cp Pulumi.prod.yaml ~/lost");
       try {
@@ -99,8 +93,13 @@ for (const suite of onlyOn("bookworm"))
       }
     });
 
+    await assertAlerts(t, lab, guide, relay);
+
     await guide.follow("Remove the relay");
     await guide.follow("Remove the relay");
-    for (const node of nodes) await runOn(lab, node, 'test -z "$(pidof corosync master)"');
-    assert.deepEqual(guide.blocks, []);
+    for (const node of pair) await runOn(lab, node, 'test -z "$(pidof corosync master)"');
+    assert.deepEqual(
+      guide.blocks.map(({ heading }) => heading),
+      fencingBlocks,
+    );
   });
