@@ -15,7 +15,7 @@ import { deferredRecipient, startNextHop, type NextHop } from "./nextHop";
 import { aliasRecipient, configureFullRelay } from "./oldRelay";
 import { MigrationPage } from "./page";
 
-export const nodes = ["node-01", "node-02", "node-03"];
+export const nodes = ["node-01", "node-02"];
 
 export interface Site {
   readonly lab: Lab;
@@ -29,17 +29,16 @@ export interface SiteOptions {
   readonly suite: Suite;
   /** On bare machines, the update installs the cluster's packages beside the running relay. */
   readonly stage: "bare" | "installed";
-  /** One of the nodes, or node-04. */
+  /** One of the nodes, or node-03. */
   readonly oldServer: string;
-  readonly standby: "cold" | "hot";
 }
 
 export const addressOf = (lab: Lab, machine: string): string => lab.nodes.find(({ name }) => name === machine)!.address;
 
 /** The old relay runs, and does not have the floating address yet. */
-export async function startSite(t: TestContext, { suite, stage, oldServer, standby }: SiteOptions): Promise<Site> {
+export async function startSite(t: TestContext, { suite, stage, oldServer }: SiteOptions): Promise<Site> {
   await prepareLabs([suite], console.log);
-  const lab = await freshMachines(t, suite, stage, nodes.includes(oldServer) ? 3 : 4);
+  const lab = await freshMachines(t, suite, stage, nodes.includes(oldServer) ? 2 : 3);
   const packages = ["libsasl2-modules", "iputils-arping"];
   if (stage === "bare") {
     for (const { name } of lab.nodes) await offerPackages(lab, name, packages);
@@ -52,14 +51,13 @@ export async function startSite(t: TestContext, { suite, stage, oldServer, stand
     config: {
       ip: lab.floatingAddress,
       cidrNetmask: "24",
-      withoutFencing: "true",
-      standby,
+      waitForQuorum: "false",
       // The guide has set one package.
       "packages[0]": "sudo",
     },
   });
   if (!nodes.includes(oldServer))
-    for (const path of ["hosts[3]", `hostKeys["${addressOf(lab, oldServer)}"]`])
+    for (const path of ["hosts[2]", `hostKeys["${addressOf(lab, oldServer)}"]`])
       succeeded(await project.pulumi(["config", "rm", "--path", `pacemaker:connection.${path}`]));
   const page = new MigrationPage(project, addressOf(lab, oldServer));
   return { lab, page, nextHop, deferred: await deferMail(lab, oldServer) };

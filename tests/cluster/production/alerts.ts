@@ -1,7 +1,7 @@
 /** The alerts of docs/getting-started/production.md fire for a fault of its two nodes, and clear after it. */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { banner, eventually } from "../../../harness/cluster";
+import { banner } from "../../../harness/cluster";
 import { recipient } from "../../../harness/delivery/stack";
 import { startRelay, type Relay } from "../../../harness/mail/relay";
 import { runOn, type Guide } from "../../../harness/production/guide";
@@ -9,8 +9,8 @@ import { awaitAlerts } from "../../../harness/production/observe";
 import { startNode, stopNode, type Lab } from "../../../lab";
 import { activeNode, check, deployedSerial, editRules } from "./deployedGuide";
 
-/** @param relay is stopped, and another one runs until the test ends */
-export async function assertAlerts(t: TestContext, lab: Lab, guide: Guide, relay: Relay): Promise<void> {
+/** @param nextHop its relay is replaced by a new one */
+export async function assertAlerts(t: TestContext, lab: Lab, guide: Guide, nextHop: { relay: Relay }): Promise<void> {
   const otherThan = (one: string): string => guide.nodes.find((node) => node !== one)!;
 
   await t.test("an expiring certificate is reported", async () => {
@@ -24,7 +24,7 @@ export async function assertAlerts(t: TestContext, lab: Lab, guide: Guide, relay
   await t.test("stuck mail and a missing standby fire and clear", async () => {
     const active = await activeNode(lab);
     const passive = otherThan(active);
-    await relay.stop();
+    await nextHop.relay.stop();
     await runOn(lab, passive, `echo test | sendmail ${recipient}`);
     await runOn(lab, active, `echo test | sendmail ${recipient}; pcs resource ban smtp_ip ${passive}`);
     try {
@@ -32,8 +32,7 @@ export async function assertAlerts(t: TestContext, lab: Lab, guide: Guide, relay
       await runOn(lab, active, "pcs resource clear smtp_ip");
       await awaitAlerts(lab, `MailStuck on ${active}`, `MailStuck on ${passive}`);
     } finally {
-      const next = await startRelay(lab);
-      t.after(() => next.stop());
+      nextHop.relay = await startRelay(lab);
     }
     await runOn(lab, active, "postqueue -f");
     await runOn(lab, passive, "postsuper -d ALL");
@@ -63,7 +62,7 @@ export async function assertAlerts(t: TestContext, lab: Lab, guide: Guide, relay
     async () => {
       const dead = await activeNode(lab);
       await stopNode(lab, dead);
-      assert.match(await eventually("a greeting", () => banner(lab)), /^220 mail\.example\.org/);
+      assert.match(await banner(lab, 60), /^220 mail\.example\.org/);
       await awaitAlerts(lab, "MailNoStandby", "MailNotWatched");
       assert.match(await guide.run(`${check} || :`), new RegExp(`WARNING - .*${dead}`));
 

@@ -31,14 +31,14 @@ const changes: Record<string, Change> = {
 for (const suite of onlyOn("bookworm"))
   test(`the guide into production (${suite})`, async (t) => {
     const { lab, guide } = await freshGuideMachines(t, suite, "two plain machines");
-    const relay = await startRelay(lab);
-    t.after(() => relay.stop());
+    const nextHop = { relay: await startRelay(lab) };
+    t.after(() => nextHop.relay.stop());
     const configure = await deploy(guide);
 
     async function withoutErrors(work: () => Promise<unknown>): Promise<void> {
       const { errors, accepted } = await underLoad(lab, { recipient }, work);
       assert.deepEqual(errors, []);
-      assert.deepEqual(await missingAfter(relay, accepted, 180_000), []);
+      assert.deepEqual(await missingAfter(nextHop.relay, accepted, 180_000), []);
     }
 
     await assertPreviews(t, changes, (change) => previewChange(guide, change));
@@ -93,7 +93,7 @@ for (const suite of onlyOn("bookworm"))
       }
     });
 
-    await assertAlerts(t, lab, guide, relay);
+    await assertAlerts(t, lab, guide, nextHop);
 
     await guide.follow("Remove the relay");
     await guide.follow("Remove the relay");

@@ -1,4 +1,4 @@
-/** The commands of docs/getting-started/migration.md, under numbered mail. Fencing is off. */
+/** The commands of docs/getting-started/migration.md, under numbered mail, with the guide's two plain machines. */
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { test, type TestContext } from "node:test";
@@ -7,6 +7,7 @@ import { installPackage } from "../../../harness/cluster/packages";
 import { describeLoad } from "../../../harness/delivery/load";
 import { missingAfter } from "../../../harness/mail/relay";
 import { nextHopLogin } from "../../../harness/migration/nextHop";
+import { configureFullRelay } from "../../../harness/migration/oldRelay";
 import {
   addressOf,
   deferMail,
@@ -65,9 +66,51 @@ async function moveQueue({ lab, page }: Site, machine: string, root = "") {
 
 const [usual, other] = [oneSuite("bookworm"), oneSuite("trixie")];
 
+test(`a pair with keepalived becomes a cluster (${other})`, async (t) => {
+  const [master, backup] = ["node-02", "node-01"];
+  const site = await startSite(t, { suite: other, stage: "installed", oldServer: master });
+  const { lab, page } = site;
+  await configureFullRelay(lab, backup);
+  const deferred = [...site.deferred, ...(await deferMail(lab, backup))];
+  const masters = () => Promise.all(nodes.map((node) => sh(lab, node, "pgrep -x master")));
+  const before = await masters();
+  for (const [index, machine] of [master, backup].entries()) {
+    const instance = `interface eth0\n virtual_router_id 25\n priority ${200 - index}\n virtual_ipaddress {\n ${lab.floatingAddress}\n }`;
+    const start = `printf 'vrrp_instance mail {\n ${instance}\n}\n' >/etc/keepalived/keepalived.conf; systemctl restart keepalived`;
+    await installPackage(lab, machine, "keepalived", start);
+    await eventually("keepalived's address", () => sh(lab, master, `ip address | grep ${lab.floatingAddress}/32`));
+  }
+
+  await step(t, site, "the migration", async () => {
+    await writeProgram(site);
+    const preview = await page.onAdminHost(`${page.block(asNode).trimEnd()} || :`);
+    assert.match(preview, /keepalived manages 192\.0\.2\.25 on node-01, node-02/);
+    await page.onMachine(backup, page.block("From keepalived"));
+    await page.onMachine(master, page.block("From keepalived", 1));
+    assert.match(await page.onAdminHost(page.block(asNode, 1)), /^PACEMAKER OK - /m);
+  });
+  assert.equal(await addressNode(lab), master);
+  assert.deepEqual(await masters(), before);
+  await tryEachNode(t, site);
+  await assertDelivered(site, deferred);
+
+  await t.test("the mail on the disk of a dead node is delivered", async () => {
+    site.nextHop.defer(true);
+    const ids = await deferMail(lab, master);
+    const disk = pathOn(lab, backup, "mnt");
+    await sh(lab, master, "pkill -STOP -x qmgr");
+    await run(["sh", "-c", 'cd "$0" && cp -a --parents var/spool/postfix "$1"', pathOn(lab, master, ""), disk]);
+    await stopNode(lab, master);
+    await addressLeaves(lab, master);
+    await sh(lab, backup, "crm_resource --wait");
+    await moveQueue(site, backup, "/mnt");
+    await assertDelivered(site, ids);
+  });
+});
+
 test(`a single server becomes a node, and its clients see no error (${usual})`, async (t) => {
   const oldServer = "node-02";
-  const site = await startSite(t, { suite: usual, stage: "bare", oldServer, standby: "hot" });
+  const site = await startSite(t, { suite: usual, stage: "bare", oldServer });
   const { lab, page } = site;
   await useOnlyFloatingAddress(lab, oldServer);
   const master = await sh(lab, oldServer, "pgrep -x master");
@@ -92,46 +135,9 @@ test(`a single server becomes a node, and its clients see no error (${usual})`, 
   });
 });
 
-test(`a pair with keepalived becomes a cluster (${other})`, async (t) => {
-  const [master, backup] = ["node-02", "node-03"];
-  const site = await startSite(t, { suite: other, stage: "installed", oldServer: master, standby: "cold" });
-  const { lab, page } = site;
-  for (const [index, machine] of [master, backup].entries()) {
-    const instance = `interface eth0\n virtual_router_id 25\n priority ${200 - index}\n virtual_ipaddress {\n ${lab.floatingAddress}\n }`;
-    const start = `printf 'vrrp_instance mail {\n ${instance}\n}\n' >/etc/keepalived/keepalived.conf; systemctl restart keepalived`;
-    await installPackage(lab, machine, "keepalived", start);
-    await eventually("keepalived's address", () => sh(lab, master, `ip address | grep ${lab.floatingAddress}/32`));
-  }
-
-  await step(t, site, "the migration", async () => {
-    await writeProgram(site);
-    const preview = await page.onAdminHost(`${page.block(asNode).trimEnd()} || :`);
-    assert.match(preview, /keepalived manages 192\.0\.2\.25 on node-02, node-03/);
-    await page.onMachine(backup, page.block("From keepalived"));
-    await page.onMachine(master, page.block("From keepalived", 1));
-    await page.onAdminHost(page.block(asNode, 1));
-  });
-  assert.equal(await addressNode(lab), master);
-  await tryEachNode(t, site);
-  await assertDelivered(site, site.deferred);
-
-  await t.test("the mail on the disk of a dead node is delivered", async () => {
-    site.nextHop.defer(true);
-    const ids = await deferMail(lab, master);
-    const disk = pathOn(lab, "node-01", "mnt");
-    await sh(lab, master, "pkill -STOP -x qmgr");
-    await run(["sh", "-c", 'cd "$0" && cp -a --parents var/spool/postfix "$1"', pathOn(lab, master, ""), disk]);
-    await stopNode(lab, master);
-    await addressLeaves(lab, master);
-    await sh(lab, "node-01", "crm_resource --wait");
-    await moveQueue(site, "node-01", "/mnt");
-    await assertDelivered(site, ids);
-  });
-});
-
 test(`new nodes take over the address and the queue of a single server (${usual})`, async (t) => {
-  const oldServer = "node-04";
-  const site = await startSite(t, { suite: usual, stage: "installed", oldServer, standby: "cold" });
+  const oldServer = "node-03";
+  const site = await startSite(t, { suite: usual, stage: "installed", oldServer });
   const { lab, page } = site;
   await useOnlyFloatingAddress(lab, oldServer);
 
