@@ -116,6 +116,8 @@ run_monitor() {
     [ -e "$working" ] || { attribute "$node" "${resource}_broken" --delete && true >"$working"; }
   else
     report_fault $?
+    # A gatekeeper that still works publishes its attribute again.
+    [ ! -e "$state/$resource.gatekeeper" ] || withdraw _gate
     # The end of a ban could move the stack back, so the ban stays until this node is needed.
     if is_health_check && is_banned && ! is_served; then
       lasting_ban --delete
@@ -124,11 +126,52 @@ run_monitor() {
   fi
 }
 
+# Whether a cluster node is not a full member. Pacemaker 2.1.7 and later write a time or 0 in place of the words.
+lacks_node() {
+  member="@join='member' and @crmd!='offline' and @crmd!='0' and @in_ccm!='false' and @in_ccm!='0'"
+  cib_has "/cib/configuration/nodes/node[not(@type='remote') and not(@id=/cib/status/node_state[$member]/@id)]"
+}
+
+# Waits until the gatekeeper of the health check has decided, and the CIB has any ban that follows. If the check does not
+# work, the address starts. After a boot, the first monitor of the check may still have to start the gatekeeper.
+await_gatekeeper() {
+  resource=${OCF_RESKEY_check-}
+  request=$state/$resource.gate-request
+  [ -e "$state/$resource.started" ] && true >"$request" || return
+  if is_alive gatekeeper; then kill -s URG "$pid"; fi
+  IFS=. read -r now _ </proc/uptime
+  end=$((now + 10))
+  while [ -e "$request" ] && [ "$now" -lt "$end" ]; do
+    is_alive gatekeeper || [ -z "$(attribute "$node" "${resource}_broken" --query)" ] || break
+    sleep 0.02
+    IFS=. read -r now _ </proc/uptime
+  done
+  [ ! -e "$request" ] || timeout 2 logger -p daemon.err -t "$resource" "the gatekeeper has not answered, so the gate is open"
+  rm -f "$request"
+}
+
 # Runs a monitor for which Pacemaker does not wait.
 detach_monitor() {
   setsid "$0" detached </dev/null >/dev/null 2>&1 &
   read_birth $! && echo "$! $born" >"$state/$resource.detached"
 }
+
+# The gate needs no Python, so that a planned move does not wait for it.
+case $task/$action in
+gate/start)
+  mark_started
+  ! lacks_node || await_gatekeeper
+  exit 0
+  ;;
+gate/monitor)
+  [ "${OCF_RESKEY_CRM_meta_interval:-0}" != 0 ] || [ -e "$started" ] || exit 7
+  exit 0
+  ;;
+gate/stop)
+  rm -f "$started"
+  exit 0
+  ;;
+esac
 
 case $action in
 start)
@@ -158,10 +201,12 @@ stop)
   end_process detached
   end_process resident
   end_process watcher
+  end_process gatekeeper
   end_process reporter
   if is_health_check; then
     [ "$(lasting_ban --query)" != banned ] || will_return || lasting_ban --delete
     withdraw '' _grade _reason _alerts _findings _network
+    [ ! -e "$state/$resource.gatekeeper" ] || withdraw _gate
   elif ! is_failover; then
     run_modules
   fi

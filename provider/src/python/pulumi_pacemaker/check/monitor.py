@@ -6,13 +6,14 @@ from typing import List, Tuple
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.check import alerts, comparison, recovery, replicas, unblock
 from pulumi_pacemaker.check.attempts import Attempts
+from pulumi_pacemaker.check.gatekeeping import Gatekeeping, Orders
 from pulumi_pacemaker.check.notes import Notes
 from pulumi_pacemaker.check.step import Stepper
 from pulumi_pacemaker.check.watching import Watching
 from pulumi_pacemaker.decision.decide import Decision
 from pulumi_pacemaker.decision.evidence import State
 from pulumi_pacemaker.decision.facts import Attempt, Facts, Role
-from pulumi_pacemaker.decision.grades import Grade
+from pulumi_pacemaker.decision.grades import Grade, serves_nobody
 from pulumi_pacemaker.decision.situation import situation_of
 from pulumi_pacemaker.decision.verdicts import Verdict
 from pulumi_pacemaker.pacemaker import cluster
@@ -41,12 +42,14 @@ class Monitor:
         self.notes = Notes(check, state_folder())
         self.attempts = Attempts(self.stepper, self.notes)
         self.watching = Watching(check, self.settings)
+        self.gatekeeping = Gatekeeping(check, self.settings)
 
     def run(self) -> None:
         try:
             decision = self.stepper.step(lambda facts: self.sense(facts)._replace(crashed=self.crashed()))
             error = self.watching.keep_up(self.stepper.brief)
             decision = self.test(decision)
+            error = self.gatekeeping.keep_up(self.orders(decision) if self.settings.has_gate else None) or error
             if self.settings.tests_intake and decision.memory.evidence.state is State.PASSED:
                 status, service, timeout = self.stepper.status, self.settings.service, self.settings.timeout
                 unblock.review_deliveries(status, service, self.node, self.notes, timeout, self.cache)
@@ -56,6 +59,12 @@ class Monitor:
             self.notes.save()
         if error:
             raise RuntimeError(f"the network is not watched: {error}")
+
+    def orders(self, decision: Decision) -> Orders:
+        request = self.attempts.request(Role.RUNNING)._replace(is_thorough=False, is_quiet=True)
+        published = self.stepper.status.attributes(self.node).get(self.gatekeeping.attribute(), "")
+        serves = not serves_nobody(decision.memory.evidence.failure().grade)
+        return Orders(time.monotonic(), serves, published, self.attempts.unit(), request, self.stepper.brief.scope)
 
     def crashed(self) -> Tuple[str, ...]:
         return tuple(sorted(recovery.awaiting_retry(self.stepper.status, self.settings.service, self.node)))

@@ -17,10 +17,11 @@ OCF_NOT_INSTALLED = 5
 
 
 def read_settings() -> Settings:
-    # model/healthCheckOperations.ts sets the tens for acceptsMail, and the ones for network.
+    # model/healthCheckOperations.ts sets the tens for acceptsMail, and in the ones 1 for network, or 2 with a gate.
     intake, network = divmod(int(os.environ.get("OCF_CHECK_LEVEL") or 0), 10)
     times = seconds("interval"), float(option("timeout"))
-    return Settings(option("service"), option("address"), *times, int(option("failures")), intake > 0, network > 0)
+    tests = intake > 0, network > 0, network > 1
+    return Settings(option("service"), option("address"), *times, int(option("failures")), *tests)
 
 
 def read_facts(status: cluster.Status, check: str, node: str, settings: Settings, cache: Cache) -> Tuple[Facts, Brief]:

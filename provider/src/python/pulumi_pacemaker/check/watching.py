@@ -4,10 +4,11 @@ import contextlib
 import json
 import sys
 import time
+from typing import Tuple
 
 from pulumi_pacemaker.base.cache import stamp_of
 from pulumi_pacemaker.base.log import log_exception
-from pulumi_pacemaker.check.brief import Brief, attribute_of
+from pulumi_pacemaker.check.brief import attribute_of
 from pulumi_pacemaker.check.notes import remove
 from pulumi_pacemaker.decision.facts import Settings
 from pulumi_pacemaker.pacemaker import background, cluster
@@ -15,26 +16,45 @@ from pulumi_pacemaker.pacemaker.ocf import option, seconds, state_folder
 
 
 class Watching:
+    # The endings of the files, which launcher.sh knows too.
+    name = "watcher"
+    brief_name = "brief"
+
     def __init__(self, check: str, settings: Settings) -> None:
         self.check = check
         self.settings = settings
-        self.process = state_folder() / f"{check}.watcher"
-        self.brief = state_folder() / f"{check}.brief"
-        self.pulse = state_folder() / f"{check}.watcher-pulse"
-        self.error = state_folder() / f"{check}.watcher-error"
+        self.process = state_folder() / f"{check}.{self.name}"
+        self.brief = state_folder() / f"{check}.{self.brief_name}"
+        self.pulse = state_folder() / f"{check}.{self.name}-pulse"
+        self.error = state_folder() / f"{check}.{self.name}-error"
         self.next_pulse = 0.0
+
+    def is_wanted(self) -> bool:
+        return self.settings.tests_network
+
+    def attribute(self) -> str:
+        """The node attribute that ends with the process."""
+        return attribute_of(self.check)
+
+    def text_of(self, brief: object) -> str:
+        return repr(brief)
+
+    def work(self) -> None:
+        from pulumi_pacemaker.check.watcher import Watcher
+
+        Watcher(self.check).watch(self.exchange)
 
     def is_fresh(self) -> bool:
         """Whether the watcher is at work, so that its last report counts. It may be waiting for a command."""
         with contextlib.suppress(OSError, ValueError):
             age = time.monotonic() - float(self.pulse.read_text())
-            return self.settings.tests_network and age < cluster.COMMAND_TIMEOUT_SECONDS + self.settings.fresh_seconds()
+            return self.is_wanted() and age < cluster.COMMAND_TIMEOUT_SECONDS + self.settings.fresh_seconds()
         return False
 
-    def keep_up(self, brief: Brief) -> str:
+    def keep_up(self, brief: object) -> str:
         """Returns the error with which the last watcher has ended, if any."""
         try:
-            if not self.settings.tests_network:
+            if not self.is_wanted():
                 self.end()
                 return ""
             error = self.error.read_text() if self.error.exists() else ""
@@ -44,7 +64,7 @@ class Watching:
             if is_replaced:
                 background.kill(self.process)
             lease = time.monotonic() + self.settings.interval + seconds("timeout")
-            background.replace(self.brief, json.dumps([lease, repr(brief)]))
+            background.replace(self.brief, json.dumps([lease, self.text_of(brief)]))
             if is_replaced:
                 self.beat()
                 background.spawn(lambda: background.register(self.process, note), self.run)
@@ -54,31 +74,33 @@ class Watching:
 
     def run(self) -> None:
         try:
-            from pulumi_pacemaker.check.watcher import Watcher
-
-            Watcher(self.check).watch(self.exchange)
+            self.work()
         except Exception as error:
-            log_exception("the test of the network has ended")
+            log_exception(f"the {self.name} has ended")
             self.error.write_text(repr(error))
         finally:
             remove(self.pulse)
-            cluster.publish(attribute_of(self.check), option("CRM_meta_on_node"), None)
+            cluster.publish(self.attribute(), option("CRM_meta_on_node"), None)
 
     def beat(self) -> None:
         if time.monotonic() >= self.next_pulse:
             background.replace(self.pulse, str(time.monotonic()))
             self.next_pulse = time.monotonic() + self.settings.fresh_seconds() / 2
 
-    def exchange(self) -> str:
-        """Gives a sign of life, and returns a text that changes with the brief of the monitors."""
+    def read_brief(self) -> Tuple[str, bool]:
+        """Gives a sign of life. Returns the text of the last brief, and whether monitors still follow."""
         lease, brief = json.loads(self.brief.read_text())
-        if time.monotonic() > lease:
-            raise SystemExit
         self.beat()
-        return str(brief)
+        return str(brief), time.monotonic() <= lease
+
+    def exchange(self) -> str:
+        brief, is_monitored = self.read_brief()
+        if not is_monitored:
+            raise SystemExit
+        return brief
 
     def end(self) -> None:
         if self.brief.exists():
             background.kill(self.process)
-            cluster.publish(attribute_of(self.check), option("CRM_meta_on_node"), None)
+            cluster.publish(self.attribute(), option("CRM_meta_on_node"), None)
             remove(self.process, self.pulse, self.error, self.brief)

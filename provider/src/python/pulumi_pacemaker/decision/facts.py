@@ -27,10 +27,12 @@ class Settings(NamedTuple):
     failures: int
     tests_intake: bool
     tests_network: bool
+    # Whether the stack has `waitForQuorum: false`.
+    has_gate: bool = False
 
     def round_seconds(self) -> float:
         """The time between two tests of the frames."""
-        return min(self.interval / 4, 1)
+        return min(self.interval / 4, self.timeout / 4 if self.has_gate else 1, 1)
 
     def fresh_seconds(self) -> float:
         """How long an answer of Pacemaker and a report of the network count."""

@@ -54,7 +54,8 @@ def note_faults(repairs: Repairs, facts: Facts, now: float) -> Repairs:
 def announce(repairs: Repairs, facts: Facts, is_banned: bool, now: float) -> Tuple[Repairs, List[Action]]:
     # A node that is about to give way must not draw the clients back.
     ips = [one.ip for one in facts.addresses if one.is_placed and one.is_held and not is_banned]
-    if not ips:
+    # The gatekeeper announces the address by the rules of gate.py.
+    if not ips or facts.settings.has_gate:
         return repairs._replace(eager_until=None, announce_at=None), []
     if repairs.announce_at is not None and now < repairs.announce_at:
         return repairs, []

@@ -34,7 +34,11 @@ def packed(address: str) -> bytes:
     return socket.inet_pton(socket.AF_INET6 if family_of(address) == 6 else socket.AF_INET, address)
 
 
-def open_socket(link: Link, family: int) -> socket.socket:
+def solicited_group(address: str) -> bytes:
+    return packed("ff02::1:ff00:0")[:13] + packed(address)[13:]
+
+
+def open_socket(link: Link, family: int, icmp_types: Iterable[int] = (ADVERTISEMENT,)) -> socket.socket:
     if family == 4:
         opened = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
         opened.bind((link.name, ETH_P_ARP))
@@ -44,7 +48,8 @@ def open_socket(link: Link, family: int) -> socket.socket:
     opened.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_HOPS, 255)
     opened.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_LOOP, 0)
     blocked = [0xFFFFFFFF] * 8
-    blocked[ADVERTISEMENT // 32] ^= 1 << ADVERTISEMENT % 32
+    for one in icmp_types:
+        blocked[one // 32] ^= 1 << one % 32
     opened.setsockopt(socket.IPPROTO_ICMPV6, ICMP6_FILTER, struct.pack("8I", *blocked))
     return opened
 
@@ -52,16 +57,22 @@ def open_socket(link: Link, family: int) -> socket.socket:
 class Port:
     """Sends requests on one interface, and collects the answers."""
 
-    def __init__(self, link: Link) -> None:
+    def __init__(self, link: Link, icmp_types: Iterable[int] = (ADVERTISEMENT,)) -> None:
         self.link = link
+        self.icmp_types = icmp_types
         self.sockets: Dict[int, socket.socket] = {}
         # A host that has answered the last request gets the next one without a broadcast.
         self.macs: Dict[str, bytes] = {}
 
     def socket_for(self, family: int) -> socket.socket:
         if family not in self.sockets:
-            self.sockets[family] = open_socket(self.link, family)
+            self.sockets[family] = open_socket(self.link, family, self.icmp_types)
         return self.sockets[family]
+
+    def hear_requests_for(self, address: str) -> None:
+        """The requests for an IPv6 address go to a multicast group."""
+        membership = solicited_group(address) + struct.pack("I", self.link.number)
+        self.socket_for(6).setsockopt(socket.IPPROTO_IPV6, socket.IPV6_JOIN_GROUP, membership)
 
     def ask(self, hosts: Iterable[str], floating: List[str]) -> None:
         """The sender is never a floating address, because the host would note that this node has it."""
@@ -73,7 +84,7 @@ class Port:
             if family_of(host) == 4:
                 self.send_arp([*senders, "0.0.0.0"][0], host, macs.get(host, BROADCAST))
             elif senders:
-                group = socket.inet_ntop(socket.AF_INET6, packed("ff02::1:ff00:0")[:13] + packed(host)[13:])
+                group = socket.inet_ntop(socket.AF_INET6, solicited_group(host))
                 self.send_icmp(senders[0], group, struct.pack("B7x16sBB", SOLICITATION, packed(host), 1, 1))
 
     def announce(self, address: str) -> None:

@@ -80,11 +80,20 @@ def read_tables() -> Tables:
     return Tables(links, [route for entry, family in entries for route in routes_of(entry, family)])
 
 
+def neighbour_entries(interface: str) -> List[Any]:
+    entries = [one for one in ip("neighbour", "show") if one.get("dev") == interface]
+    return sorted(entries, key=lambda one: ("REACHABLE" not in one.get("state", []), "lladdr" not in one))
+
+
 def neighbours(interface: str) -> List[str]:
     """The hosts that this node has talked to. Those that have answered come first."""
-    entries = [one for one in ip("neighbour", "show") if one.get("dev") == interface]
-    entries.sort(key=lambda one: ("REACHABLE" not in one.get("state", []), "lladdr" not in one))
-    return [one["dst"] for one in entries]
+    return [one["dst"] for one in neighbour_entries(interface)]
+
+
+def known_neighbours(interface: str, family: int, floating: List[str]) -> List[str]:
+    """One fixed address of each machine that has answered this node."""
+    entries = [one for one in neighbour_entries(interface) if "lladdr" in one and one["dst"] not in floating]
+    return list({one["lladdr"]: one["dst"] for one in entries if family_of(one["dst"]) == family}.values())
 
 
 def subscribe() -> socket.socket:

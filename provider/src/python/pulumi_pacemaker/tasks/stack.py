@@ -3,6 +3,7 @@
 from typing import List, Optional, Set
 
 from pulumi_pacemaker.base.cache import Cache, stamp_of
+from pulumi_pacemaker.decision.gate import SERVED
 from pulumi_pacemaker.decision.grades import read_grade, skips_grace
 from pulumi_pacemaker.decision.verdicts import Verdict, read_verdict
 from pulumi_pacemaker.pacemaker import cluster, companions, ocf
@@ -42,8 +43,10 @@ class Stack:
             if cluster.options_of(one).get("service") == self.service
         ]
         return (
-            # Without quorum, another node may already have the address.
+            # In the first three cases, another node may already have the address.
             not status.has_quorum()
+            or any(len(cluster.nodes_of(cluster.elements_of(status.root, one))) > 1 for one in self.addresses)
+            or any(status.attributes(node).get(f"{one}_gate") == SERVED for one in checks)
             or any(one.get("failed") == "true" for part in parts for one in status.on_node(part, node))
             or any(skips_grace(self.verdict_by(one), self.grade_by(one)) for one in checks)
         )

@@ -1,0 +1,76 @@
+"""Work of the gatekeeper that can block. Each errand runs in a child process, so the gatekeeper never waits for it."""
+
+import select
+import time
+from typing import Any, Callable, List, Optional
+
+from pulumi_pacemaker.base.bounded import Step
+from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.check.probe import probe
+from pulumi_pacemaker.decision.grades import serves_nobody
+from pulumi_pacemaker.intake.visit import Request
+from pulumi_pacemaker.pacemaker import cluster
+
+POLL_SECONDS = 0.02
+
+
+class Errand:
+    """At most one child runs at a time."""
+
+    def __init__(self, seconds: float) -> None:
+        self.seconds = seconds
+        self.step: Optional[Step] = None
+        self.began = -seconds
+        self.is_wanted = False
+
+    def repeat(self, work: Callable[[], object], pause: float) -> None:
+        """Starts the work, unless it runs or has begun within the pause."""
+        if self.step is None and time.monotonic() >= self.began + pause:
+            self.step, self.began, self.is_wanted = Step(work, self.seconds), time.monotonic(), True
+
+    def discard(self) -> None:
+        """The result of a child that runs is dropped, and the next one starts without a pause."""
+        self.began, self.is_wanted = -self.seconds, False
+
+    def readers(self) -> List[int]:
+        return [self.step.reader] if self.step else []
+
+    def result(self) -> Any:
+        """Returns None unless a child has just ended. It ends itself after its time, with a result of `Step`."""
+        if self.step is None or not select.select(self.readers(), [], [], 0)[0]:
+            return None
+        step, self.step = self.step, None
+        result = step.result()
+        return result if self.is_wanted else None
+
+
+def takes_mail(request: Request, unit: str) -> bool:
+    problem, _ = probe(request, unit, [], Cache())
+    return problem is None or not serves_nobody(problem.grade)
+
+
+def exchange_with_pacemaker(attribute: str, node: str, value: str, address: str) -> List[object]:
+    """Returns the value once the CIB has it, the number of missing nodes, and whether another node runs the address.
+
+    The DC learns of the attribute and of the end of the gate's start through the CIB, and so in this order.
+    """
+
+    def published() -> str:
+        pair = status.find(f"node_attributes/node[@name='{node}']/attribute[@name='{attribute}']")
+        return "" if pair is None else pair.get("value", "")
+
+    status = cluster.read_status()
+    if published() != value:
+        cluster.publish(attribute, node, value)
+        end = time.monotonic() + 1
+        while published() != value and time.monotonic() < end:
+            time.sleep(POLL_SECONDS)
+            status = cluster.read_status()
+    members = status.findall("nodes/node[@type='member']")
+    present = {
+        one.get("name", "")
+        for one in status.findall("nodes/node[@online='true']")
+        if "true" not in (one.get("pending"), one.get("unclean"))
+    }
+    others = cluster.nodes_of(cluster.elements_of(status, address)) & present - {node}
+    return [published(), sum(one.get("name") not in present for one in members), bool(others)]

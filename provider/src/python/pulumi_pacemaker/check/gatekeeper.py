@@ -1,0 +1,169 @@
+"""The process that senses, decides and acts for the gate of a stack with `waitForQuorum: false`.
+
+The other nodes take its announcements as the sign that this node serves. It therefore never waits for Pacemaker, and
+outlives it for as long as the node has the address.
+"""
+
+import os
+import select
+import signal
+import syslog
+import time
+from typing import Callable, Optional, Tuple
+
+from pulumi_pacemaker.check import duplicates
+from pulumi_pacemaker.check.errands import Errand, exchange_with_pacemaker, takes_mail
+from pulumi_pacemaker.check.gatekeeping import Orders, attribute_of, orders_from
+from pulumi_pacemaker.check.notes import remove
+from pulumi_pacemaker.check.sights import Pace, Sights
+from pulumi_pacemaker.decision.facts import Settings
+from pulumi_pacemaker.decision.gate import Gate, Membership, Position, Rival, Sight, announces, decide_gate, gate_from
+from pulumi_pacemaker.network import kernel
+from pulumi_pacemaker.network.frames import packets_of
+from pulumi_pacemaker.pacemaker.ocf import option, state_folder
+
+# Clients wait for the first test. A closed gate is in less of a hurry, and so outlasts a few lost frames.
+PACES = {Position.ASKING: Pace(0.08, 4), Position.CLOSED: Pace(0.25, 5)}
+USUAL_PACE = Pace(1, 2)
+# A machine on the link answers within this time.
+ANSWER_SECONDS = 0.03
+# A round that is this late shows that the machine was paused.
+PAUSE_SECONDS = 1
+# The pause between two exchanges with Pacemaker while an answer would change something, and otherwise.
+URGENT_SECONDS = 0.5
+CALM_SECONDS = 5
+# A machine without a gatekeeper gets this much more time to show that it takes mail than the check would give it.
+MARGIN_SECONDS = 2
+
+
+class Gatekeeper:
+    def __init__(self, check: str, settings: Settings) -> None:
+        self.check = check
+        self.settings = settings
+        self.node = option("CRM_meta_on_node")
+        self.patience = settings.interval + settings.failures * settings.timeout + MARGIN_SECONDS
+        # launcher.sh creates this file in the start of the gate, and waits until it is gone.
+        self.request = state_folder() / f"{check}.gate-request"
+        self.exchange, self.own_test, self.remote_test = Errand(10), Errand(120), Errand(2 * self.patience)
+        self.membership, self.missing_nodes = Membership.UNKNOWN, 0
+        # The tests of this node's Postfix that have failed in a row.
+        self.misses = 0
+        self.next_round = time.monotonic()
+
+    def keep(self, read_brief: Callable[[], Tuple[str, bool]]) -> None:
+        """`read_brief` returns the orders, and whether monitors still follow."""
+        changes, (signals, writer) = kernel.subscribe(), os.pipe2(os.O_NONBLOCK)
+        signal.signal(signal.SIGURG, lambda *_: None)
+        signal.set_wakeup_fd(writer)
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGURG])
+        self.orders = orders_from(read_brief()[0])
+        self.sights = Sights(self.orders, self.patience)
+        self.gate, self.published = gate_from(self.orders.published), self.orders.published
+        self.sights.forget(time.monotonic())
+        while True:
+            text, is_monitored = read_brief()
+            if not is_monitored and not self.sights.is_held():
+                return
+            self.follow(orders_from(text))
+            self.step()
+            readers = [signals, changes.fileno(), *(one for errand in self.errands() for one in errand.readers())]
+            ready = select.select(readers, [], [], max(0.0, self.next_round - time.monotonic()))[0]
+            if signals in ready:
+                os.read(signals, 4096)
+            if list(packets_of(changes)):
+                self.sights.update(self.orders, kernel.read_tables())
+
+    def errands(self) -> Tuple[Errand, ...]:
+        return self.exchange, self.own_test, self.remote_test
+
+    def follow(self, orders: Orders) -> None:
+        earlier, self.orders = self.orders, orders
+        if orders.at != earlier.at:
+            self.misses = 0 if orders.serves else self.settings.failures
+            if self.gate.position in (Position.OPEN, Position.ADMITTED, Position.HOLDING):
+                self.published = orders.published
+        if orders.scope != earlier.scope:
+            self.sights.update(orders, self.sights.tables)
+
+    def step(self) -> None:
+        position, pace = self.gate.position, PACES.get(self.gate.position, USUAL_PACE)
+        lateness = time.monotonic() - self.next_round
+        if lateness >= 0:
+            self.next_round = time.monotonic() + pace.seconds
+            if position not in (Position.OPEN, Position.ADMITTED):
+                self.sights.ask(tests_network=position is not Position.HOLDING)
+                time.sleep(ANSWER_SECONDS)
+        now = time.monotonic()
+        self.sights.listen(now)
+        self.collect_results(now)
+        sight = Sight(
+            is_held=self.sights.is_held(),
+            is_asked=self.request.exists(),
+            membership=self.membership,
+            rival=self.sights.rival(pace, now),
+            is_outranked=self.sights.is_outranked(),
+            has_network=self.sights.has_network(pace, self.missing_nodes, now),
+            serves=self.misses < self.settings.failures,
+            was_paused=lateness > PAUSE_SECONDS,
+        )
+        earlier, self.gate = self.gate, decide_gate(sight, self.gate, now)
+        if self.gate.position is not position:
+            self.enter(earlier, sight, now)
+        elif lateness >= 0 and announces(sight, self.gate, now):
+            # Only the request of this round shows that no other machine has taken over.
+            self.sights.announce()
+        if sight.is_asked and self.gate.position is not Position.ASKING and self.published == self.gate.attribute():
+            remove(self.request)
+        self.start_errands(sight, now)
+
+    def enter(self, earlier: Gate, sight: Sight, now: float) -> None:
+        position = self.gate.position
+        is_new_holder = sight.is_held and earlier.position in (Position.OPEN, Position.ASKING, Position.ADMITTED)
+        if position is Position.ASKING or is_new_holder:
+            self.sights.forget(now)
+            self.membership, self.next_round = Membership.UNKNOWN, time.monotonic()
+            self.exchange.discard()
+        if position is Position.ADMITTED and sight.membership is Membership.APART:
+            duplicates.suspend_detection(self.sights.ipv6_interfaces())
+        if earlier.position is not Position.OPEN or position is not Position.HOLDING:
+            words = f"membership {sight.membership.name}, other machine {sight.rival.name}, network {sight.has_network}"
+            syslog.syslog(syslog.LOG_NOTICE, f"the gate of {self.settings.address} is {position.value} ({words})")
+
+    def collect_results(self, now: float) -> None:
+        answer, is_serving = self.exchange.result(), self.own_test.result()
+        if isinstance(answer, list):
+            self.published, self.missing_nodes, runs_elsewhere = answer
+            apart = Membership.PARTIAL if runs_elsewhere else Membership.APART
+            self.membership = apart if self.missing_nodes else Membership.WHOLE
+        elif answer is not None:
+            # The gate asks only while a node is missing. Otherwise Pacemaker could not act on any outcome.
+            self.membership = Membership.APART if self.gate.position is Position.ASKING else Membership.UNKNOWN
+        if is_serving is not None:
+            self.misses = 0 if is_serving is True else self.misses + 1
+        if self.remote_test.result() is True:
+            self.sights.served_at = now
+
+    def start_errands(self, sight: Sight, now: float) -> None:
+        settings, orders, value = self.settings, self.orders, self.gate.attribute()
+        pause = self.pause_of_exchange(sight, now)
+        if pause is None:
+            self.membership = Membership.UNKNOWN
+            self.exchange.discard()
+        else:
+            arguments = attribute_of(self.check), self.node, value, settings.address
+            self.exchange.repeat(lambda: exchange_with_pacemaker(*arguments), pause)
+        if sight.is_held and now > orders.at + settings.interval + settings.timeout:
+            pause = settings.timeout if self.misses else settings.interval
+            self.own_test.repeat(lambda: takes_mail(orders.request, orders.unit), pause)
+        if not sight.is_held and self.gate.position is Position.CLOSED and sight.rival in (Rival.ANSWERS, Rival.FAILS):
+            request = orders.request._replace(role="remote", accept_seconds=self.patience, reply_seconds=self.patience)
+            self.remote_test.repeat(lambda: takes_mail(request, orders.unit), settings.interval)
+
+    def pause_of_exchange(self, sight: Sight, now: float) -> Optional[float]:
+        """Returns None while the gate has no use for Pacemaker, as in a whole cluster."""
+        gate = self.gate
+        if self.published != gate.attribute():
+            return 0 if self.membership is not Membership.UNKNOWN else URGENT_SECONDS
+        if gate.position in PACES or sight.is_held and (sight.rival is Rival.ANNOUNCES or gate.is_quiet(now)):
+            return URGENT_SECONDS
+        return CALM_SECONDS if gate.position is Position.TAKEN or gate.met_at is not None else None

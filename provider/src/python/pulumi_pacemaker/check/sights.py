@@ -1,0 +1,119 @@
+"""The gatekeeper's sensor of the network: who is at the floating address, and whether this node is heard."""
+
+import math
+from typing import Dict, List, NamedTuple, Optional
+
+from pulumi_pacemaker.check.brief import normal
+from pulumi_pacemaker.check.gatekeeping import Orders
+from pulumi_pacemaker.decision.gate import Rival
+from pulumi_pacemaker.network import kernel
+from pulumi_pacemaker.network.attachment import NO_LINK, Attachment, describe, holder_of
+from pulumi_pacemaker.network.frames import Port
+from pulumi_pacemaker.network.lookout import Lookout
+from pulumi_pacemaker.network.sensor import MOST_WITNESSES
+
+# A switch may take half a minute to forward frames on a link that has come back.
+FORWARDING_SECONDS = 35
+
+
+class Pace(NamedTuple):
+    # The time between two requests.
+    seconds: float
+    # After this many without an answer, no other machine has the address. Twice as many show that no host is heard.
+    rounds: int
+
+
+class Sights:
+    def __init__(self, orders: Orders, patience: float) -> None:
+        """`patience` is how long a machine that only answers for the address may take to show that it takes mail."""
+        self.patience = patience
+        self.attachments: Dict[str, Attachment] = {}
+        self.lookout: Optional[Lookout] = None
+        self.ports: Dict[str, Port] = {}
+        self.witnesses: Optional[List[str]] = None
+        self.served_at = 0.0
+        self.link_lost_at = -math.inf
+        self.update(orders, kernel.read_tables())
+
+    def update(self, orders: Orders, tables: kernel.Tables) -> None:
+        self.scope, self.tables, self.address = orders.scope, tables, normal(orders.request.address)
+        earlier = {ip: [one.interface] for ip, one in self.attachments.items()}
+        self.attachments = {ip: describe(tables, self.scope, ip, earlier.get(ip, [])) for ip in self.scope.nics}
+        self.own = self.attachments.get(self.address, Attachment())
+        link = tables.links.get(self.own.interface)
+        if not link or not link.mac:
+            self.lookout = None
+        elif self.lookout and self.lookout.port.link.number == link.number:
+            self.lookout.port.link = link
+        else:
+            self.lookout = Lookout(link, self.address)
+
+    def is_held(self) -> bool:
+        return bool(holder_of(self.tables, self.address))
+
+    def forget(self, now: float) -> None:
+        """A new test begins."""
+        self.listen(now)
+        self.served_at, self.witnesses = now, None
+        if self.lookout:
+            self.lookout.forget()
+
+    def ask(self, tests_network: bool) -> None:
+        if self.lookout:
+            is_in_doubt = tests_network and (self.lookout.unanswered > 0 or self.lookout.claimant is None)
+            self.lookout.ask(self.hosts() if is_in_doubt else [], self.scope.floating)
+
+    def hosts(self) -> List[str]:
+        if self.witnesses is None:
+            family = kernel.family_of(self.address)
+            self.witnesses = kernel.known_neighbours(self.own.interface, family, self.scope.floating)
+        return [*self.own.gateways, *self.witnesses[: 2 * MOST_WITNESSES]]
+
+    def listen(self, now: float) -> None:
+        if self.own.fault in NO_LINK:
+            self.link_lost_at = now
+        if self.lookout:
+            self.lookout.listen({one.mac for one in self.tables.links.values() if one.mac}, now)
+            if self.lookout.is_announced(now) or self.lookout.claimant is None:
+                self.served_at = now
+
+    def rival(self, pace: Pace, now: float) -> Rival:
+        lookout = self.lookout
+        if lookout is None or lookout.unanswered > pace.rounds:
+            self.served_at = now
+            return Rival.NONE
+        if lookout.is_announced(now):
+            return Rival.ANNOUNCES
+        if lookout.claimant is None:
+            return Rival.UNKNOWN
+        return Rival.FAILS if lookout.is_withheld() or now > self.served_at + self.patience else Rival.ANSWERS
+
+    def is_outranked(self) -> bool:
+        return self.lookout is not None and self.lookout.announcer > self.lookout.port.link.mac
+
+    def has_network(self, pace: Pace, missing_nodes: int, now: float) -> Optional[bool]:
+        """Without a host that must answer, silence proves nothing. Some of the neighbours are the missing nodes."""
+        if self.own.fault in NO_LINK:
+            return False
+        must_hear = (
+            self.own.gateways
+            or len(self.witnesses or []) > missing_nodes
+            or now < self.link_lost_at + FORWARDING_SECONDS
+        )
+        if self.lookout is None or not must_hear:
+            return True
+        if self.lookout.silence > 2 * pace.rounds:
+            return False
+        return True if self.lookout.has_heard and self.lookout.silence < pace.rounds else None
+
+    def announce(self) -> None:
+        for address in self.scope.nics:
+            link = self.tables.links.get(holder_of(self.tables, address))
+            if link and link.mac:
+                if link.name not in self.ports or self.ports[link.name].link.number != link.number:
+                    self.ports[link.name] = Port(link)
+                self.ports[link.name].link = link
+                self.ports[link.name].announce(address)
+
+    def ipv6_interfaces(self) -> Dict[str, str]:
+        return {ip: one.interface for ip, one in self.attachments.items() if kernel.family_of(ip) == 6}
