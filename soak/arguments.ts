@@ -7,7 +7,7 @@ import { faultKinds, type FaultKind } from "./chaos/faults";
 export const parts = ["chaos", "properties", "preview", "mail", "gateway", "corosync", "machines"] as const;
 export type Part = (typeof parts)[number];
 
-const mailKinds = ["network", "delivery", "intake", "operations"] as const;
+const mailKinds = ["network", "delivery", "intake", "operations", "splits"] as const;
 
 export interface SoakOptions {
   readonly help: boolean;
@@ -17,6 +17,8 @@ export interface SoakOptions {
   readonly standbys: readonly Standby[];
   /** The kinds of round of "mail". */
   readonly mailKinds: readonly (typeof mailKinds)[number][];
+  /** The numbers of nodes of the splits rounds. */
+  readonly sizes: readonly number[];
   readonly seed: number;
   readonly messages: number;
   readonly from: number;
@@ -45,7 +47,9 @@ mail         composes configurations of Postfix and draws faults from them, cold
              see an error in a planned move, and each accepted message must reach a relay. Its network rounds draw a link,
              a port, a route or an address that fails. A client behind a router must be served whenever a node could do so.
              Its operations rounds follow the production guide, and draw routine steps and an outage. If the alerts or the
-             check then claim a standby, a client must be served after a power cut of the active node
+             check then claim a standby, a client must be served after a power cut of the active node. Its splits rounds draw
+             splits, stalls, power cuts, boots and updates for a stack with "waitForQuorum: false". Mail must be taken whenever
+             a node could take it, none may be lost, and each round must end with one holder and OK, without a repair
 gateway      submits mail to examples/mail-gateway, cold and then hot, through each kind of failover and a killed milter. No
              message may be lost or delivered unfiltered, and none may be unsigned unless the milter was killed
 corosync     changes the options, the nodes and the quorum device of a Cluster, in valid and invalid ways. After each "up" the
@@ -59,12 +63,13 @@ scenarios    runs the test files of soak/scenarios, which are too long or too he
   --from K       the first round: with --rounds 1, only that round is repeated (1)
   --suite NAME   bookworm or trixie (bookworm; preview, gateway, machines, mail without operations: both)
   --standby KIND mail, gateway: only cold or only hot (both)
-  --only KIND    mail: only the network, delivery, intake or operations rounds (the first three)
+  --only KIND    mail: only the network, delivery, intake, operations or splits rounds (the first three)
+  --nodes N      mail with --only splits: 2 or 3 nodes (both)
   --messages N   gateway: the minimum number of messages for each fault (200)
   --path PATH    properties: the path that fast-check printed for a failed case
   --fault NAME   chaos: only this fault; may be repeated (all: ${faultKinds.join(", ")})
   --quick        chaos: one short fault in each round
-  --lab NAME     use this lab and leave it up, instead of one of its own (not for corosync and operations)
+  --lab NAME     use this lab and leave it up, instead of one of its own (not for corosync, operations and splits)
   --keep         leave the lab up
   --log FILE     chaos, preview, corosync: the log file, with a line of JSON for each round
                  (soak-PART-SEED.log in the system's folder for temporary files)`;
@@ -81,6 +86,7 @@ export function parseArguments(words: readonly string[]): SoakOptions {
       suite: { type: "string" },
       standby: { type: "string" },
       only: { type: "string" },
+      nodes: { type: "string" },
       messages: { type: "string", default: "200" },
       fault: { type: "string", multiple: true },
       quick: { type: "boolean", default: false },
@@ -92,7 +98,7 @@ export function parseArguments(words: readonly string[]): SoakOptions {
   });
   const part = parts.find((name) => name === positionals[0]);
   if (!values.help && (!part || positionals.length > 1)) throw new Error(`Specify one of ${parts.join(", ")}.`);
-  if ((part === "corosync" || values.only === "operations") && values.lab !== undefined)
+  if ((part === "corosync" || values.only === "operations" || values.only === "splits") && values.lab !== undefined)
     throw new Error(`The ${part} soak needs new machines, so it cannot use --lab.`);
   const suite = suites.find((name) => name === values.suite);
   if (values.suite !== undefined && !suite) throw new Error(`"${values.suite}" is not a suite.`);
@@ -103,7 +109,10 @@ export function parseArguments(words: readonly string[]): SoakOptions {
     throw new Error(`--standby takes cold or hot, not "${values.standby}".`);
   const only = mailKinds.find((name) => name === values.only);
   if (values.only !== undefined && !only)
-    throw new Error(`--only takes network, delivery, intake or operations, not "${values.only}".`);
+    throw new Error(`--only takes network, delivery, intake, operations or splits, not "${values.only}".`);
+  const sizes = [2, 3].filter((size) => String(size) === (values.nodes ?? String(size)));
+  if (sizes.length === 0) throw new Error(`--nodes takes 2 or 3, not "${values.nodes}".`);
+  if (values.nodes !== undefined && only !== "splits") throw new Error("--nodes needs --only splits.");
   const kinds = values.fault?.map((word) => {
     const kind = faultKinds.find((name) => name === word);
     if (!kind) throw new Error(`"${word}" is not one of ${faultKinds.join(", ")}.`);
@@ -118,7 +127,8 @@ export function parseArguments(words: readonly string[]): SoakOptions {
         ? suites
         : ["bookworm"],
     standbys: standby ? [standby] : standbys,
-    mailKinds: only ? [only] : mailKinds.filter((kind) => kind !== "operations"),
+    mailKinds: only ? [only] : mailKinds.filter((kind) => kind !== "operations" && kind !== "splits"),
+    sizes,
     messages: parseInteger("--messages", values.messages),
     seed: values.seed === undefined ? Math.floor(Math.random() * 1_000_000) : parseInteger("--seed", values.seed, 0),
     from: parseInteger("--from", values.from ?? "1"),

@@ -29,6 +29,7 @@ import { previews } from "./preview/run";
 import { properties } from "./properties/run";
 import { runScenarios } from "./runScenarios";
 import { operationsRounds } from "./mail/operations/run";
+import { splitRounds } from "./mail/splits/run";
 
 const started = Date.now();
 
@@ -161,7 +162,7 @@ async function mailRounds(lab: Lab, options: SoakOptions): Promise<number> {
   const rounds = { network: networkRounds, delivery: deliveryRounds, intake: intakeRounds };
   let code = 0;
   for (const kind of options.mailKinds)
-    if (kind !== "operations") code = (await rounds[kind](lab, options, say)) || code;
+    if (kind !== "operations" && kind !== "splits") code = (await rounds[kind](lab, options, say)) || code;
   return code;
 }
 
@@ -182,7 +183,24 @@ function removeLabOnSignal(name: string): void {
     });
 }
 
+/** Runs that differ in their suite, size, seed or first round have labs of different names, and can run at once. */
+async function runSplits(suite: Suite, options: SoakOptions): Promise<number> {
+  let code = 0;
+  for (const nodes of options.sizes) {
+    const name = `splits-${suite}-${nodes}-${options.seed % 1e6}-${options.from % 1e4}`;
+    if (!options.keep) removeLabOnSignal(name);
+    try {
+      code = (await splitRounds({ name, suite, nodes }, options, say)) || code;
+    } finally {
+      endRunning();
+      if (!options.keep) await labDown(name);
+    }
+  }
+  return code;
+}
+
 async function runOnLab(suite: Suite, options: SoakOptions): Promise<number> {
+  if (options.part === "mail" && options.mailKinds.includes("splits")) return runSplits(suite, options);
   // Mail soaks with different seeds or first rounds can run at once.
   const labName = `soak-${options.part}-${suite}${options.part === "mail" ? `-${options.seed % 1e6}-${options.from % 1e4}` : ""}`;
   if (!options.keep && options.lab === undefined) removeLabOnSignal(labName);
