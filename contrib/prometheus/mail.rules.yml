@@ -1,4 +1,5 @@
 # The health check of an SmtpStack with acceptsMail publishes the node attribute CHECK_alerts once a minute.
+# A cluster with a resource STACK_gate has waitForQuorum: false, and needs neither quorum nor fencing.
 groups:
   - name: mail
     rules:
@@ -11,11 +12,15 @@ groups:
 
       - alert: MailNoStandby
         # No other node could serve, the next loss of a vote ends the quorum, or Pacemaker is told not to act.
+        # With a gate, the votes count only if a node is alone.
         expr: |
           count by (cluster) (
             ha_cluster_pacemaker_node_attributes{name=~".+_alerts", value=~".*no-standby.*"}
             or ha_cluster_corosync_quorum_votes{type="total_votes"}
               <= ignoring (type) ha_cluster_corosync_quorum_votes{type="quorum"}
+              unless on (cluster) ha_cluster_pacemaker_resources{agent=~".*:pulumi-pacemaker:.+_gate"}
+            or ha_cluster_corosync_quorum_votes{type="total_votes"} == 1
+              and on (cluster) ha_cluster_pacemaker_resources{agent=~".*:pulumi-pacemaker:.+_gate"}
             or ha_cluster_pacemaker_resources{agent=~"systemd:postfix.*|.*:IPaddr2", managed="false", status="active"} == 1
           )
         for: 10m
@@ -32,14 +37,18 @@ groups:
           summary: "The mail that {{ $labels.node }} accepts is on one disk only."
 
       - alert: MailNodeUnclean
-        expr: count by (cluster, node) (ha_cluster_pacemaker_nodes{status="unclean"} == 1)
+        # With a gate, a node whose Pacemaker has died is unclean too, but nothing waits for it.
+        expr: |
+          count by (cluster, node) (ha_cluster_pacemaker_nodes{status="unclean"} == 1)
+            unless on (cluster) ha_cluster_pacemaker_resources{agent=~".*:pulumi-pacemaker:.+_gate"}
         for: 3m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.node }} is lost and has not been fenced. No further failover begins until it is."
 
       - alert: MailFencingFails
-        # A device does not run, it does not know the plug of a node, no device names a node, or fencing is off.
+        # A device does not run, it does not know the plug of a node, no device names a node, or fencing is off
+        # without a gate.
         expr: |
           count by (cluster, resource) (ha_cluster_pacemaker_resources{agent=~"stonith:.+"})
             unless count by (cluster, resource) (
@@ -50,6 +59,7 @@ groups:
             ha_cluster_pacemaker_node_attributes{name=~"pulumi-unfenced-.+"}
             or ha_cluster_pacemaker_node_attributes{name=~".+_alerts", value=~".*no-fencing.*"}
             or ha_cluster_pacemaker_stonith_enabled == 0
+              unless on (cluster) ha_cluster_pacemaker_resources{agent=~".*:pulumi-pacemaker:.+_gate"}
           )
         for: 5m
         labels: { severity: warning }

@@ -4,6 +4,7 @@ import { joinReports, type JointView } from "../../provider/src/model/jointView"
 import { parseStatus } from "../../provider/src/model/status";
 import { statusXml } from "../onCall/fakeHosts";
 import { fencingCases } from "./fencingCases";
+import { gateCases } from "./gateCases";
 import { address, bans, device, levels, meta, postfix, primitive, unit, type Case, type Given } from "./given";
 import { described } from "../fencing/devices";
 
@@ -880,6 +881,7 @@ export const cases: Readonly<Record<string, Case>> = {
     ],
   },
   ...fencingCases,
+  ...gateCases,
   "unlimited-stop": {
     has: [
       [

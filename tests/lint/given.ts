@@ -87,11 +87,11 @@ export const levels = (...devices: string[]): string =>
     .toReversed()
     .join("")}</fencing-topology>`;
 
-export function evidence(given: Given): LintEvidence {
-  const { active = {}, nodes = {}, count = 3, quorumFlags, nodesWithoutDeviceVote } = given;
+export function cibText(given: Given): string {
+  const { count = 3 } = given;
   const names = Array.from({ length: count }, (_, index) => `node-0${index + 1}`);
   const properties = { "stonith-enabled": "true", ...given.properties };
-  const text = cibWith(given.resources ?? device(), { constraints: given.constraints ?? "", tags: given.more ?? "" })
+  return cibWith(given.resources ?? device(), { constraints: given.constraints ?? "", tags: given.more ?? "" })
     .replace(
       /<cluster_property_set[^]*<\/cluster_property_set>/,
       () =>
@@ -122,7 +122,11 @@ export function evidence(given: Given): LintEvidence {
           )
           .join("")}</status>`,
     );
-  return createLintEvidence(text, statusOf(active), {
+}
+
+export function evidence(given: Given): LintEvidence {
+  const { active = {}, nodes = {}, quorumFlags, nodesWithoutDeviceVote } = given;
+  return createLintEvidence(cibText(given), statusOf(active), {
     now: Date.parse("2026-06-01T00:00:00Z"),
     nodes: new Map(Object.entries(nodes).map(([name, look]) => [name, { ...silent, ...look }])),
     ...(nodesWithoutDeviceVote && { nodesWithoutDeviceVote }),

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import test, { describe } from "node:test";
 import { runLintRules, runRecommendationRules, lintRules } from "../../provider/src/lint";
 import { cases, checkedStack } from "./cases";
-import { evidence, type Given } from "./given";
+import { gatedStack } from "./gateCases";
+import { evidence, primitive, type Given } from "./given";
 
 const only = (name: string, given: Given) =>
   [runLintRules, runRecommendationRules].flatMap((find) =>
@@ -46,6 +47,27 @@ describe("lint rules", () => {
     const [[, , unchecked]] = cases["no-health-check"]!.has as [[string, undefined, Given]];
     assert.deepEqual(runLintRules(evidence(unchecked)), []);
     assert.deepEqual(runLintRules(evidence({ ...checkedStack(), longestOutage: 30_000 })), []);
+  });
+
+  test("a stack with a gate causes no findings, whatever corosync's flags and the gate's agent are", () => {
+    const votes: Given[] = [
+      {},
+      ...[[], ["2Node"], ["2Node", "WaitForAll"]].map((quorumFlags) => ({ count: 2, quorumFlags })),
+    ];
+    for (const stack of [gatedStack(), gatedStack({ agent: "ocf:pacemaker:Dummy" })])
+      for (const given of votes) assert.deepEqual(runLintRules(evidence({ ...stack, ...given })), []);
+  });
+
+  test("the marks of a deleted gate do not excuse the lack of quorum and fencing", () => {
+    assert.deepEqual(
+      runLintRules(evidence({ ...gatedStack(), resources: "", constraints: "" })).map(({ name }) => name),
+      ["no-fencing", "quorum-ignored", "unsafe-gate"],
+    );
+  });
+
+  test("the gate's preference does not stand in for stickiness", () => {
+    const ip = primitive("ip", "ocf:heartbeat:IPaddr2", { options: { ip: "192.0.2.25" }, values: {} });
+    assert.equal(only("no-stickiness", gatedStack({ ip })).length, 1);
   });
 });
 

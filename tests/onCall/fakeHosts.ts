@@ -54,7 +54,7 @@ function cibXml(nodes: readonly string[]): string {
 /** Two nodes have `two_node`, so each of them has quorum alone. */
 export const votesNeeded = (count: number): number => (count === 2 ? 1 : Math.floor(count / 2) + 1);
 
-function votesText(nodes: readonly string[], local: string, { members, isQuorate }: Belief): string {
+export function votesText(nodes: readonly string[], local: string, { members, isQuorate }: Belief): string {
   const rows = members.map((name, index) => `   ${index + 1}   1 ${name}${name === local ? " (local)" : ""}\n`);
   return (
     `Quorate: ${isQuorate ? "Yes" : "No"}\nExpected votes: ${nodes.length}\nTotal votes: ${members.length}\n` +

@@ -6,9 +6,15 @@ import type { ShadowCluster } from "../../provider/src/preview/shadow/cluster";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
 import { quorumtoolOn } from "../support/quorumtool";
+import { gatedStack } from "../lint/gateCases";
+import { cibText, type Given } from "../lint/given";
 
 /** The losses that are tried where corosync says this on each host: which nodes, and whether the others have a quorum. */
-async function tried(outputOn: (node: string) => string, hosts = ["one", "two"]): Promise<[string, boolean][]> {
+async function tried(
+  outputOn: (node: string) => string,
+  hosts = ["one", "two"],
+  text?: string,
+): Promise<[string, boolean][]> {
   const fake = new FakeCluster(hosts);
   for (const node of fake.nodes)
     node.answer = (argv) =>
@@ -17,7 +23,9 @@ async function tried(outputOn: (node: string) => string, hosts = ["one", "two"])
   const shadow = {
     session: sessionFor(fake.connection, fake.open),
     now: () => ({
+      text,
       status: {
+        ...(text && { quorumPolicy: "ignore" }),
         nodes: [
           { name: "one", online: true },
           { name: "away", online: false },
@@ -41,6 +49,13 @@ suite("simulated node losses", () => {
     assert.deepEqual(combinations(["a", "b", "c"], 2), [["a"], ["b"], ["c"], ["a", "b"], ["a", "c"], ["b", "c"]]);
     assert.deepEqual(combinations(["a"], 2), [["a"]]);
     assert.deepEqual(combinations(["a"], 0), []);
+  });
+
+  test("cost no quorum in a cluster with a gate, unlike in one that merely ignores quorum", async () => {
+    const keepsQuorum = async (given: Given) =>
+      (await tried(() => "Total votes: 2\nQuorum: 2\n", undefined, cibText(given))).map(([, isQuorate]) => isQuorate);
+    assert.deepEqual(await keepsQuorum(gatedStack()), [true, true, true]);
+    assert.deepEqual(await keepsQuorum({}), [false, false, false]);
   });
 
   test("cover only online nodes, and use corosync's vote counts", async () => {

@@ -71,6 +71,9 @@ export type DiagnosticCode =
   // The network of a floating address.
   | "network-outage"
   | "network-fault"
+  // The gate of a stack with `waitForQuorum: false`.
+  | "gate-closed"
+  | "served-outside"
   // Postfix and its health check.
   | "health-check-ban"
   | "health-check-result"

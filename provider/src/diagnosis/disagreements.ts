@@ -1,23 +1,25 @@
 /** Diagnoses the hosts that contradict the joint view of the cluster. */
-import type { Disagreement, JointView } from "../model/jointView";
+import { isGated, type Disagreement, type JointView } from "../model/jointView";
 import { joinWithAnd } from "./causes/evidence";
 import { commandRemedy, inlineRemedy, type Diagnostic } from "./diagnostic";
 
 export function diagnoseDisagreements(view: JointView): Diagnostic[] {
   const { source, isDecided, disagreements } = view;
   const splitOff = disagreements.filter(({ kind }) => kind === "split").map(({ subject }) => subject);
+  const hasGate = isGated(source.status);
+  const gateNote = hasGate ? ". A side without the address waits while another machine serves there" : "";
   const split: Diagnostic = {
     code: "node-disagrees",
     subject: "",
     nodes: splitOff,
-    text: `the cluster is split: Pacemaker also runs on ${joinWithAnd(splitOff)}, which ${source.node} takes for offline. Look at corosync's network`,
+    text: `the cluster is split: Pacemaker also runs on ${joinWithAnd(splitOff)}, which ${source.node} takes for offline${gateNote}. Look at corosync's network`,
     remedy: commandRemedy("corosync-cfgtool -s", ""),
   };
   const undecided: Diagnostic = {
     code: "undecided",
     subject: "",
     text:
-      `no side of the cluster is known to have the only quorum, so this is only the view of ${source.node}, and ` +
+      `${hasGate ? "each side of the cluster goes on by itself" : "no side of the cluster is known to have the only quorum"}, so this is only the view of ${source.node}, and ` +
       `nothing should be stopped or removed on its word`,
   };
   // A cluster whose nodes agree that they have no quorum has a diagnostic of its own.

@@ -14,6 +14,9 @@ import { runNodeProgram } from "../remotePostfix/python";
 import { inlineRemedy, type Diagnostic } from "./diagnostic";
 import type { ClusterInspection } from "./inspectCluster";
 import { listedFailuresOf } from "./operationHistory";
+import { findNode } from "../remotePostfix/queues";
+import { servesWithoutQuorum } from "./gate";
+import { observeSideOf } from "./observeAnySide";
 
 /** What base/units.py prints for a unit. */
 interface Refusal {
@@ -51,7 +54,7 @@ export async function findRefusedUnits(
   );
   const findings = [...answers].map(async ([node, answer]) => {
     if (!("output" in answer) || answer.output.length === 0) return [];
-    const mayRun = await askScheduler(session, node, online);
+    const mayRun = await askScheduler(session, inspection, node, online);
     const hasFailed = (id: string): boolean => listedFailuresOf(inspection, [id]).some((one) => one.node === node);
     return answer.output.flatMap((refusal) => {
       const id = idOf.get(refusal.unit)!;
@@ -64,10 +67,13 @@ export async function findRefusedUnits(
 /** Returns whether Pacemaker would run a primitive on this node, if the other nodes ran nothing. */
 async function askScheduler(
   session: ClusterReader,
+  inspection: ClusterInspection,
   node: string,
   online: readonly string[],
 ): Promise<(id: string) => boolean> {
-  const { clusterNode, fullXml } = await observeShared(session);
+  const { clusterNode, fullXml } = await (servesWithoutQuorum(inspection)
+    ? observeSideOf(await findNode(session, inspection.from))
+    : observeShared(session));
   const others = online.filter((other) => other !== node);
   const text = await simulate(clusterNode, withNodesInStandby(fullXml, others), { execute: true });
   const outcome = parseToolOutput(clusterNode, "crm_simulate", text, parseSimulatedOutcome);

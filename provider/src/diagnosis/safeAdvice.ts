@@ -1,4 +1,5 @@
 /** Removes the commands that stop or delete something from the diagnostics, unless exactly one partition has quorum. */
+import { gateConstraintIds, gatesOf } from "../model/gate";
 import { withoutRemedy, type Diagnostic, type DiagnosticCode } from "./diagnostic";
 import type { ClusterInspection } from "./inspectCluster";
 
@@ -17,10 +18,16 @@ const harmlessCodes: readonly DiagnosticCode[] = [
 export const isUndecided = ({ view }: Pick<ClusterInspection, "view">): boolean => view?.isDecided === false;
 
 export function withSafeAdvice(
-  inspection: Pick<ClusterInspection, "view">,
+  inspection: Pick<ClusterInspection, "view" | "cib">,
   diagnostics: readonly Diagnostic[],
 ): Diagnostic[] {
+  // Without the constraints of a gate, both sides of a split would take the address.
+  const ofGates = gatesOf(inspection.cib).flatMap(({ options: { service = "" } }) =>
+    Object.values(gateConstraintIds(service)),
+  );
   return diagnostics.map((one) =>
-    isUndecided(inspection) && !harmlessCodes.includes(one.code) ? withoutRemedy(one) : one,
+    (isUndecided(inspection) && !harmlessCodes.includes(one.code)) || ofGates.includes(one.constraint ?? "")
+      ? withoutRemedy(one)
+      : one,
   );
 }

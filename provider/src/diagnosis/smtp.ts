@@ -94,6 +94,8 @@ export function describeSmtpFault(probe: SmtpProbe): string | undefined {
 export function diagnoseSmtpFault({ cib }: { readonly cib: Cib }, probe: SmtpProbe): Diagnostic | undefined {
   const fault = describeSmtpFault(probe);
   if (fault === undefined) return undefined;
+  // This side's Pacemaker can restart nothing on that machine.
+  if (probe.isOutside) return { code: "smtp-fault", ...identifyProbe(probe), text: fault };
   const check = healthCheckOf(cib, probe.service);
   const [isNoticed, input] =
     probe.outcome === "refusing"

@@ -17,6 +17,7 @@ import { unitStarterRules } from "./rules/unitStarters";
 import { unlimitedStopRules } from "./rules/unlimitedStop";
 import { watchdogFallbackRules } from "./rules/watchdogFallback";
 import { fencingDeviceRules } from "./rules/fencingDevices";
+import { gateRules } from "./rules/gate";
 
 type Rules = Readonly<Record<string, LintRule>>;
 
@@ -31,6 +32,7 @@ const findingRules: Rules = {
   ...afterPostfixRules,
   ...spoolRules,
   ...earlyTakeoverRules,
+  ...gateRules,
   ...watchdogFallbackRules,
 };
 

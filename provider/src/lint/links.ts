@@ -14,6 +14,7 @@ import { parseScore } from "../model/score";
 import { children, descendants } from "../model/xml";
 import { memoizePerEvidence, type LintEvidence } from "./evidence";
 import { Partition } from "./partition";
+import { gateConstraintIds, gatesOf } from "../model/gate";
 
 /** Maps the id of each constraint to the ids that it refers to, including those in resource sets. */
 const referencedIdsByConstraint = memoizePerEvidence(
@@ -154,9 +155,11 @@ function findPreferredResources(evidence: LintEvidence): {
   byPattern: boolean;
   topLevelIds: ReadonlySet<string | undefined>;
 } {
+  // A gate's preference exists only after a takeover, and does not say where the address belongs.
+  const ofGates = gatesOf(evidence.cib).map(({ options: { service = "" } }) => gateConstraintIds(service).taken);
   const preferences = evidence.cib.constraints.filter((constraint) => {
     const { kind, element } = constraint;
-    if (kind !== "location" || asTemporaryConstraint(constraint)) return false;
+    if (kind !== "location" || asTemporaryConstraint(constraint) || ofGates.includes(constraint.id)) return false;
     return [element, ...descendants(element)].some((scored) => parseScore(scored.attributes.score) > 0);
   });
   return {

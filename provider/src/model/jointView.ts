@@ -1,4 +1,5 @@
 /** Makes one view of a cluster from the reports of its hosts. The result does not depend on their order. */
+import { isPackageAgent } from "./healthCheck";
 import {
   claimsQuorum,
   corosyncNameOf,
@@ -11,7 +12,8 @@ import {
   type NodeReport,
 } from "./hostReport";
 import type { NodeAddress } from "./network";
-import { isStrayOf } from "./status";
+import { stackAgentId } from "./stackAgents";
+import { isStrayOf, type ClusterStatus } from "./status";
 import { findNodesWithoutDeviceVote, parseQuorumFlags, parseVotes, type Votes } from "./votes";
 
 /** A host that contradicts the view. */
@@ -30,9 +32,15 @@ export interface Disagreement {
 }
 
 export interface JointView {
-  /** The node whose status describes the cluster: one of the side with a live quorum, or else of the largest side. */
+  /**
+   * The node whose status describes the cluster: one of the side with a live quorum, or else of the largest side. With a
+   * gate, a side that runs an address comes before those.
+   */
   readonly source: NodeReport;
-  /** Whether exactly one partition has a live quorum. Otherwise no advice may stop or remove anything. */
+  /**
+   * Whether exactly one partition has a live quorum, or with a gate, whether there is exactly one partition. Otherwise no
+   * advice may stop or remove anything.
+   */
   readonly isDecided: boolean;
   readonly disagreements: readonly Disagreement[];
   /** For each online node with a vote: what its own corosync counts, or undefined if that is not known. */
@@ -47,8 +55,9 @@ export function joinReports(reports: readonly HostReport[]): JointView | undefin
   const sorted = reports.toSorted((a, b) => compare(a.node ?? "", b.node ?? "") || compare(a.address, b.address));
   const { own, outsiders, isAmbiguous } = separateClusters(sorted.filter(isNodeReport));
   const undisputed = own.filter((report) => !own.some((witness) => disowns(witness, report)));
-  const live = undisputed.filter(claimsQuorum);
-  const [source] = [live, undisputed, own].flatMap((candidates) => candidates.toSorted(byCredibility));
+  const live = undisputed.filter((report) => claimsQuorum(report) || (isGated(report.status) && isInPartition(report)));
+  const serving = live.filter(({ status }) => isGated(status) && runsAddress(status));
+  const [source] = [serving, live, undisputed, own].flatMap((candidates) => candidates.toSorted(byCredibility));
   if (!source) return undefined;
   const nodeNames = source.status.nodes.map(({ name }) => name);
   const hosts = new Map(
@@ -74,6 +83,22 @@ export function joinReports(reports: readonly HostReport[]): JointView | undefin
     nodesWithoutDeviceVote: findMissingDeviceVotes(new Map([...hosts].filter(([node]) => voters.includes(node)))),
     addressesByNode: new Map([...hosts].flatMap(([node, { addresses }]) => (addresses ? [[node, addresses]] : []))),
   };
+}
+
+/** Whether a gate stands in for quorum. A status has no options, so the gate is known by the end of its id. */
+export function isGated({ quorumPolicy, resources }: ClusterStatus): boolean {
+  const suffix = stackAgentId("", "gate");
+  return (
+    quorumPolicy === "ignore" && [...resources.values()].some((one) => isPackageAgent(one) && one.id.endsWith(suffix))
+  );
+}
+
+function runsAddress({ resources, nodes }: ClusterStatus): boolean {
+  const online = nodes.filter((node) => node.online).map(({ name }) => name);
+  return [...resources.values()].some(
+    ({ agent, role, nodes: active }) =>
+      agent.endsWith(":IPaddr2") && role === "Started" && active.some((node) => online.includes(node)),
+  );
 }
 
 const compare = (a: string, b: string): number => Number(a > b) - Number(a < b);

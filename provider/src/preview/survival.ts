@@ -1,5 +1,7 @@
 /** Simulates the loss of nodes, starting from the current state of a shadow cluster. */
 import { PacemakerError } from "../common/errors";
+import { hasGate } from "../lint/rules/gate";
+import { parseCib } from "../model/cib";
 import { explainSurvivorQuorumLoss } from "../model/survivorVotes";
 import type { Votes } from "../model/votes";
 import type { NodeClient } from "../cluster/nodes/nodeSet";
@@ -8,7 +10,7 @@ import type { ShadowCluster } from "./shadow/cluster";
 
 export interface NodeLoss {
   readonly nodes: readonly string[];
-  /** Why the remaining nodes have no quorum. Undefined if they have quorum. */
+  /** Why the remaining nodes have no quorum. Undefined if they have quorum, or do not need it. */
   readonly noQuorum?: string;
   /** The shadow cluster after the loss. */
   readonly shadow: ShadowCluster;
@@ -21,14 +23,16 @@ export interface NodeLoss {
  * @throws PacemakerError if the quorum votes cannot be read, or if a simulation fails.
  */
 export async function* simulateNodeLosses(shadow: ShadowCluster, maxLostNodes: number): AsyncGenerator<NodeLoss> {
-  const { status } = shadow.now();
+  const { status, text } = shadow.now();
+  // With a gate, the remaining nodes go on whatever their votes are.
+  const needsQuorum = status.quorumPolicy !== "ignore" || !hasGate(parseCib(text));
   const votingNodes = status.nodes
     // A remote node has no vote, and Pacemaker tracks it only through its connection resource.
     .filter(({ online, isRemote }) => online && !isRemote)
     .map(({ name }) => name);
-  const votesByNode = await readVotesForPrediction(shadow.session, votingNodes);
+  const votesByNode = needsQuorum ? await readVotesForPrediction(shadow.session, votingNodes) : undefined;
   for (const nodes of combinations(votingNodes, maxLostNodes)) {
-    const noQuorum = explainSurvivorQuorumLoss(votesByNode, nodes);
+    const noQuorum = votesByNode && explainSurvivorQuorumLoss(votesByNode, nodes);
     yield {
       nodes,
       ...(noQuorum === undefined ? {} : { noQuorum }),

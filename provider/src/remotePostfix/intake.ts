@@ -10,7 +10,7 @@ import { isLinkLocal } from "../model/network";
 import { hasOperationInProgress, type ClusterStatus } from "../model/status";
 import { intakeProgram, intakeTimeoutSeconds, type Intake, type IntakeRequest } from "../postfix/intake";
 import { mountDirectoryOf } from "../postfix/spool/locate";
-import { findPostfixStacks } from "../postfix/stacks";
+import { findPostfixStacks, type PostfixStack } from "../postfix/stacks";
 import { runNodeProgram } from "./python";
 
 /** An address of a Postfix stack, and a node to test for it. */
@@ -20,6 +20,8 @@ export interface SmtpTarget extends Pick<IntakeRequest, "address" | "instance" |
   /** The id of the IP address resource. */
   readonly addressId: string;
   readonly node: string;
+  /** Set if `node` is outside the inspected side of the cluster. It is then tested from that side, like a client. */
+  readonly isOutside?: true | undefined;
 }
 
 export type SmtpProbe = Omit<SmtpTarget, "port" | "ports" | "instance"> & {
@@ -51,14 +53,23 @@ export function stableNodesOf({ resources, nodes }: ClusterStatus, id: string): 
  * out, because the cluster status already reports them.
  */
 export function findSmtpTargets({ cib, status }: ClusterView): SmtpTarget[] {
-  return findPostfixStacks(cib).flatMap(({ service, instance, addresses }) =>
-    addresses.flatMap((address) => {
+  return findPostfixStacks(cib).flatMap((stack) =>
+    stack.addresses.flatMap((address) => {
+      const { service } = stack;
       const node = stableNodesOf(status, address.id).find((name) => stableNodesOf(status, service.id).includes(name));
-      if (node === undefined || isInNetworkNamespace(address)) return [];
-      const port = Number(healthCheckOf(cib, service.id)?.options.port ?? smtpPort);
-      return { service: service.id, addressId: address.id, address: ipWithZone(address), node, instance, port };
+      return node === undefined || isInNetworkNamespace(address) ? [] : smtpTargetOf(cib, stack, address, node);
     }),
   );
+}
+
+export function smtpTargetOf(
+  cib: Cib,
+  { service, instance }: PostfixStack,
+  address: Primitive,
+  node: string,
+): SmtpTarget {
+  const port = Number(healthCheckOf(cib, service.id)?.options.port ?? smtpPort);
+  return { service: service.id, addressId: address.id, address: ipWithZone(address), node, instance, port };
 }
 
 /**
@@ -101,7 +112,7 @@ export function probeSmtp(
   return Promise.all(
     targets.map(async ({ port, ports, instance, ...target }): Promise<SmtpProbe> => {
       const { address, node, service } = target;
-      const clusterNode = (await connectTo(node)) ?? (await connectTo(view.from));
+      const clusterNode = (await connectTo(target.isOutside ? undefined : node)) ?? (await connectTo(view.from));
       const from = clusterNode?.node ?? view.from ?? node;
       const ownRole = stableNodesOf(view.status, service).includes(node) ? "running" : "stopped";
       const role = from === node ? ownRole : "remote";
@@ -131,7 +142,7 @@ export function probeStandbys(
     .flatMap((target) =>
       status.nodes
         .filter(({ name, online, standby, unclean }) => online && !standby && !unclean && name !== target.node)
-        .map(({ name: node }) => ({ ...target, node })),
+        .map(({ name: node }) => ({ ...target, node, ...(target.isOutside && { isOutside: undefined }) })),
     );
   return probeSmtp(session, { cib, status }, standbys);
 }

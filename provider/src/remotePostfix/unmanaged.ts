@@ -11,6 +11,7 @@ import { formatPostfixCommand } from "../postfix/instance";
 import { findPrerequisites, instanceRunBy, systemdUnitOf } from "../postfix/stacks";
 import type { ClusterView } from "./intake";
 import { queueOfNode, readQueues, type Queues } from "./queues";
+import { isGated } from "../model/jointView";
 
 export interface UnmanagedService {
   /** The id of the resource that runs the same instance or unit. */
@@ -56,6 +57,8 @@ export async function findUnmanagedServices(
   // What Pacemaker has started on an unclean node is left out of the status once it runs elsewhere.
   const isUnknownTo = (view: ClusterStatus, { service, node }: UnmanagedService): boolean =>
     !isUnclean(view, node) &&
+    // With a gate, a node that has left the cluster may be the one that takes the mail.
+    !(isGated(view) && view.nodes.some(({ name, online }) => name === node && !online)) &&
     !view.resources.get(service)?.nodes.includes(node) &&
     !hasOperationInProgress(view.resources.get(service));
   const required = await findActiveRequiredUnits(session, cib, status, [...queues.keys()]);

@@ -4,14 +4,21 @@ import type { TestContext } from "node:test";
 import { banner } from "../../../harness/cluster";
 import { recipient } from "../../../harness/delivery/stack";
 import { startRelay, type Relay } from "../../../harness/mail/relay";
-import { runOn, type Guide } from "../../../harness/production/guide";
+import { monitoringHost, runOn, type Guide } from "../../../harness/production/guide";
 import { awaitAlerts } from "../../../harness/production/observe";
 import { startNode, stopNode, type Lab } from "../../../lab";
+import { quoteArgv } from "../../../provider/src/common/quote";
 import { activeNode, check, deployedSerial, editRules } from "./deployedGuide";
+import { ruleTestFile } from "./ruleCases";
 
 /** @param nextHop its relay is replaced by a new one */
 export async function assertAlerts(t: TestContext, lab: Lab, guide: Guide, nextHop: { relay: Relay }): Promise<void> {
   const otherThan = (one: string): string => guide.nodes.find((node) => node !== one)!;
+
+  await t.test("the rules fit a cluster with a gate, and one without", async () => {
+    const print = quoteArgv(["printf", "%s", ruleTestFile("/etc/prometheus/mail.rules.yml")]);
+    assert.match(await runOn(lab, monitoringHost, `${print} >cases.yml; promtool test rules cases.yml`), /SUCCESS/);
+  });
 
   await t.test("an expiring certificate is reported", async () => {
     // The shifted clock makes the certificate 85 days old.

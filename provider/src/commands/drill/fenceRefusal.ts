@@ -14,6 +14,7 @@ import type { ClusterStatus } from "../../model/status";
 import { descendants, parseXml } from "../../model/xml";
 import { levelsOf } from "../../plan/stonithLevel";
 import { findNode } from "../../remotePostfix/queues";
+import { isGated } from "../../model/jointView";
 
 /** What is known about the fencing of one node. */
 interface Survey {
@@ -46,6 +47,8 @@ export async function findFenceRefusal(
 ): Promise<string | undefined> {
   const nodes = fencingNodesOf(status);
   if (!nodes.includes(node)) return `the cluster has no node ${node} that is online; it has ${nodes.join(", ")}`;
+  if (!status.fencing && isGated(status))
+    return `the stack has "waitForQuorum: false", so the cluster fences no node. Use the drill "stop-node"`;
   if (!status.fencing) return "fencing is off";
   const placement = parsePlacement(cib.text);
   const action = findProperty(placement.properties, "stonith-action");

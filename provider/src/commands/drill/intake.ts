@@ -1,12 +1,13 @@
 /** Runs the intake test before and after the failover of a drill, whose own client only waits for the greeting. */
 import { awaitIntake } from "../../await/intake";
-import { observe, type ClusterReader } from "../../cluster/cibReader";
+import type { ClusterReader } from "../../cluster/cibReader";
 import type { NodeClient } from "../../cluster/nodes/nodeSet";
 import { PacemakerError } from "../../common/errors";
 import { describeSmtpFault, diagnoseUnfitStandby } from "../../diagnosis/smtp";
 import { findSmtpTargets, probeSmtp, probeStandbys, type ClusterView } from "../../remotePostfix/intake";
 import type { DrillKind } from "./report";
 import type { DrillTarget } from "./target";
+import { observeAnySide } from "../../diagnosis/observeAnySide";
 
 /** @throws PacemakerError (conflict) if the active node does not take mail, or no other node would. */
 export async function assertNodesTakeMail(
@@ -33,7 +34,10 @@ export async function assertNodesTakeMail(
 }
 
 /** Returns why the node that has the address now does not take mail, or undefined if it does. */
-export async function findRefusal(session: ClusterReader, { addressId }: DrillTarget): Promise<string | undefined> {
-  const [fault] = await awaitIntake(session, await observe(session), [addressId]);
+export async function findRefusal(
+  session: ClusterReader,
+  { addressId, hasGate }: DrillTarget,
+): Promise<string | undefined> {
+  const [fault] = await awaitIntake(session, await observeAnySide(session, hasGate), [addressId]);
   return fault?.text;
 }

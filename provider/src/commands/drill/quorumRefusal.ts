@@ -1,5 +1,5 @@
 /** Finds the reason to refuse a drill in the votes that each node counts. */
-import type { JointView } from "../../model/jointView";
+import { isGated, type JointView } from "../../model/jointView";
 import type { ClusterStatus } from "../../model/status";
 import { explainSurvivorQuorumLoss } from "../../model/survivorVotes";
 import type { Votes } from "../../model/votes";
@@ -12,6 +12,11 @@ export function findQuorumRefusal(
   kind: DrillKind,
   node: string,
 ): string | undefined {
+  if (isGated(status))
+    return kind === "cut"
+      ? `the stack has "waitForQuorum: false", so ${node} would keep the address and go on serving, and no failover could be ` +
+          `measured. Use the drill "stop-node" to make another node take over`
+      : undefined;
   const takesVoteAway = kind === "stop-node" || kind === "cut" || kind === "fence";
   if (!takesVoteAway && !status.fencing) return undefined;
   // A remote node has no vote.

@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import type { ClusterReader } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
+import { isGated } from "../../model/jointView";
 import { findNode } from "../../remotePostfix/queues";
 import { findAddressRefusal, readAgreedView } from "./agreement";
 import { startDrillClient } from "./client";
@@ -34,7 +35,7 @@ export interface DrillResult {
 export async function performDrill(session: ClusterReader, options: DrillOptions): Promise<DrillResult> {
   const { kind, port, greets, signal } = options;
   const firstView = await readAgreedView(session, kind);
-  const { target, observation } = await findDrillTarget(session, options.group);
+  const { target, observation } = await findDrillTarget(session, options.group, isGated(firstView.source.status));
   const crashReport = kind === "kill" ? await inspectCrashReport(session, target) : undefined;
   const { node = target.node } = options;
   const refusal =

@@ -10,8 +10,9 @@ import { findHotStandby } from "../../model/hotStandby";
 import { findOperation } from "../../plan/operations";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
 import { findSystemdUnitName } from "../../remotePostfix/strandedMail";
-import { observe, type ClusterReader } from "../../cluster/cibReader";
+import type { ClusterReader } from "../../cluster/cibReader";
 import { findMonitor } from "../../plan/monitors";
+import { observeAnySide } from "../../diagnosis/observeAnySide";
 
 export interface DrillTarget {
   /** The id of the group, or of the address resource if it is in no group. */
@@ -28,6 +29,8 @@ export interface DrillTarget {
   readonly monitorIntervalMs?: number;
   readonly stopTimeoutMs?: number | undefined;
   readonly healthCheck?: HealthCheck | undefined;
+  /** Set if the cluster has a gate, so that the other nodes may serve without quorum. */
+  readonly hasGate?: true;
   /** The node that runs the target before the drill. */
   readonly node: string;
 }
@@ -51,8 +54,9 @@ const isAddressResource = (primitive: Primitive | undefined): boolean =>
 export async function findDrillTarget(
   session: ClusterReader,
   id: string | undefined,
+  hasGate = false,
 ): Promise<{ target: DrillTarget; observation: Observation }> {
-  const observation = await observe(session);
+  const observation = await observeAnySide(session, hasGate);
   const { cib, status } = observation;
   const groups = [...cib.groups.values()].filter(({ members }) =>
     members.some((member) => isAddressResource(cib.primitives.get(member))),
@@ -103,6 +107,7 @@ export async function findDrillTarget(
       addressId,
       node,
       ip: cib.primitives.get(addressId)!.options.ip!,
+      ...(hasGate && { hasGate }),
       ...(service === undefined ? {} : readServiceDetails(observation, service, node)),
     },
   };

@@ -3,11 +3,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isServiceFault, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
-import { observe, type ClusterReader } from "../../cluster/cibReader";
+import type { ClusterReader } from "../../cluster/cibReader";
 import { observeScheduledActions } from "../../cluster/schedulerReader";
 import type { DrillClient } from "./client";
 import type { DrillTarget } from "./target";
 import { poll } from "../../common/poll";
+import { observeAnySide } from "../../diagnosis/observeAnySide";
 
 /** How many of the client's connection attempts must succeed before the drill takes its next step. */
 export const requiredAnswerCount = 25;
@@ -35,9 +36,9 @@ export async function pollDrillCondition(
 }
 
 /** Returns the cluster status, or undefined if the query fails, as it can on a node that is leaving or joining. */
-async function tryReadStatus(session: ClusterReader): Promise<ClusterStatus | undefined> {
+async function tryReadStatus(session: ClusterReader, { hasGate }: DrillTarget): Promise<ClusterStatus | undefined> {
   try {
-    return (await observe(session)).status;
+    return (await observeAnySide(session, hasGate)).status;
   } catch {
     return undefined;
   }
@@ -68,7 +69,7 @@ export async function waitForFailover(
     if (isServiceFault(kind) && failureTimes().length === 0) return false;
     // Read the status only after the client is served. An earlier status could still name the old node.
     if (!isServed()) return false;
-    const node = findActiveNode(target, await tryReadStatus(session));
+    const node = findActiveNode(target, await tryReadStatus(session, target));
     if (node === undefined) return false;
     if (!isServiceFault(kind) && node === target.node) return false;
     servingNode = node;
@@ -117,7 +118,7 @@ export async function waitForDrillRecovery(
   const watchedIds = [...target.members, target.service, target.healthCheck?.id];
   const isInTime = await pollDrillCondition(seconds, undefined, async () => {
     const since = Date.now();
-    const status = await tryReadStatus(session);
+    const status = await tryReadStatus(session, target);
     if (!status) return false;
     const areNodesOnline = status.nodes.every(({ online, pending, standby }) => online && !pending && !standby);
     const areMembersStarted = target.members.every((id) => {

@@ -41,6 +41,7 @@ import { formatTimestamp } from "../format/time";
 import { diagnoseFencing } from "../../diagnosis/fencing";
 import { isUndecided, withSafeAdvice } from "../../diagnosis/safeAdvice";
 import { clearHistoryRemedy } from "../../diagnosis/causes/clearHistory";
+import { diagnoseGatedSide } from "../../diagnosis/gate";
 
 /** The state of one resource, and the causes of that state. */
 export interface Answer<Cause = Diagnostic> {
@@ -154,6 +155,7 @@ export function explainResources(
   const remarks = [
     ...clusterRemarks(inspection, running),
     ...diagnoseFencing(inspection),
+    ...diagnoseGatedSide(inspection, smtp),
     ...diagnoseHealthChecks(inspection, healthChecks),
     ...diagnoseStandings(healthChecks),
     ...diagnoseUnguardedNodes(inspection, primitives),
@@ -195,7 +197,7 @@ export function withTestResults(
       .filter(({ code, subject }) => code === "network-outage" && parts.includes(subject))
       .map((cause) => ({ ids: [cause.subject], cause })),
     ...smtp.flatMap((probe) => {
-      const ids = [probe.addressId, probe.service].filter((id) => parts.includes(id));
+      const ids = [probe.addressId, ...(probe.isOutside ? [] : [probe.service])].filter((id) => parts.includes(id));
       const cause = ids.length > 0 && diagnoseSmtpFault(inspection, probe);
       return cause ? [{ ids, cause }] : [];
     }),

@@ -8,6 +8,7 @@ import { isHealthCheck, isPackageAgent } from "../../model/healthCheck";
 import { stableNodesOf } from "../../remotePostfix/intake";
 import { findPostfixStacks } from "../../postfix/stacks";
 import { explainResource, type Explanation } from "./answer";
+import { findWaitingResources } from "../../diagnosis/gate";
 
 /** The index of a state is its exit code. */
 const states = ["OK", "WARNING", "CRITICAL", "UNKNOWN"] as const;
@@ -60,6 +61,7 @@ export async function judge(
   if (unknown.length > 0) return checkResult("UNKNOWN", [...gravest, ...disagreements, ...unknown]);
   // The line has room for few findings. So the worst comes first, and a cause comes before its consequences.
   const weaknesses = [
+    ...describeRemarks(explanation, "served-outside"),
     ...gravest,
     ...disagreements,
     // The cluster could not recover from a lost node, or the loss of one disk would lose mail.
@@ -94,7 +96,11 @@ export async function judge(
  * Separates what serves clients from the guards, which only the next failure needs. A Postfix stack counts as a whole
  * if its service or an address is requested.
  */
-function classifyPrimitives({ inspection: { cib }, requested }: CheckSubject): Record<"services" | "guards", string[]> {
+function classifyPrimitives({
+  inspection: { cib },
+  explanation,
+  requested,
+}: CheckSubject): Record<"services" | "guards", string[]> {
   const stackIds = findPostfixStacks(cib)
     .map(({ service, addresses }) => [service, ...addresses].map(({ id }) => id))
     .filter((ids) => ids.some((id) => requested.has(id)))
@@ -106,7 +112,8 @@ function classifyPrimitives({ inspection: { cib }, requested }: CheckSubject): R
     const primitive = cib.primitives.get(id);
     return primitive !== undefined && (isFencingDevice(primitive) || isPackageAgent(primitive));
   };
-  const ids = [...new Set([...requested, ...stackIds, ...agentIds])];
+  const waiting = findWaitingResources(cib, explanation.smtp);
+  const ids = [...new Set([...requested, ...stackIds, ...agentIds])].filter((id) => !waiting.includes(id));
   return { services: ids.filter((id) => !isGuard(id)), guards: ids.filter(isGuard) };
 }
 

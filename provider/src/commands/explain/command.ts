@@ -1,5 +1,5 @@
 /** `pulumi-pacemaker explain`: reports why a resource is not running, or why it runs on its node. */
-import { probeSmtp, probeStandbys, findSmtpTargetsWithPorts } from "../../remotePostfix/intake";
+import { probeSmtp, probeStandbys } from "../../remotePostfix/intake";
 import { readDeliveries } from "../../remotePostfix/delivery";
 import { readSpoolReplicas } from "../../remotePostfix/replicas";
 import { findUnmanagedServices, readServiceQueues } from "../../remotePostfix/unmanaged";
@@ -26,6 +26,7 @@ import { compareWithActiveNodes, diagnoseDifferingNodes } from "../../diagnosis/
 import type { DeclaredDifferences } from "../../postfix/sync";
 import { collectDeclaredDifferences, readDeclaredDifferences } from "../perNode";
 import { findRefusedUnits } from "../../diagnosis/refusedUnits";
+import { findServedTargets, servesWithoutQuorum } from "../../diagnosis/gate";
 
 export const explainCommand = defineCommand({
   usage: "[RESOURCE...] [--check] [--connect] [--json] [CONNECTION]",
@@ -96,7 +97,8 @@ async function check(
   const inspection = await inspectCluster(session);
   const known = listExplainableIds(inspection);
   const present = ids.filter((id) => known.includes(id));
-  const comparison = stack && ids.length === 0 ? compareWithStack(session, stack) : undefined;
+  const comparison =
+    stack && ids.length === 0 && !servesWithoutQuorum(inspection) ? compareWithStack(session, stack) : undefined;
   const [compared, explanation] = await Promise.all([
     comparison,
     collectExplanation(session, inspection, present, { connect, stack }, comparison),
@@ -148,7 +150,7 @@ async function collectExplanation(
   comparison?: Promise<StackComparison>,
 ): Promise<Explanation> {
   const requested = requestedPrimitives(inspection, ids);
-  const targets = findSmtpTargetsWithPorts(inspection).filter(
+  const targets = findServedTargets(inspection).filter(
     ({ service, addressId }) => requested.has(service) || requested.has(addressId),
   );
   const readDeclared = async (): Promise<DeclaredDifferences> =>

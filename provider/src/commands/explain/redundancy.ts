@@ -9,12 +9,13 @@ import { formatSummary } from "../../diagnosis/diagnostic";
 import type { ClusterInspection, LiveInspection } from "../../diagnosis/inspectCluster";
 import { describeSymptom } from "../../diagnosis/smtp";
 import { withBans, withNodesInStandby } from "../../model/hypotheticalCluster";
-import type { JointView } from "../../model/jointView";
+import { isGated, type JointView } from "../../model/jointView";
 import { parseSimulatedOutcome } from "../../model/simulatedStatus";
 import { explainSurvivorQuorumLoss } from "../../model/survivorVotes";
 import type { Votes } from "../../model/votes";
 import { stableNodesOf } from "../../remotePostfix/intake";
 import type { Explanation } from "./answer";
+import { describeMissingNodes } from "../../diagnosis/gate";
 
 /** The loss of one node, and the primitives that must go on without it. */
 interface Loss {
@@ -32,7 +33,23 @@ export async function findWeaknesses(
   ids: readonly string[],
 ): Promise<string[]> {
   const { status, view } = inspection;
-  if (!status.quorate) return ["the cluster has no quorum"];
+  if (!isGated(status))
+    return status.quorate ? simulateLosses(session, inspection, explanation, ids) : ["the cluster has no quorum"];
+  const missing = describeMissingNodes(inspection);
+  // Another remark reports the machine that serves outside this side, and whether it may take over is not known here.
+  if (explanation.smtp.some(({ isOutside }) => isOutside)) return missing;
+  if (status.quorate) return [...(await simulateLosses(session, inspection, explanation, ids)), ...missing];
+  const isAlone = view.disagreements.length === 0 && status.nodes.filter(({ online }) => online).length === 1;
+  return [...missing, isAlone ? `no node can take over from ${view.source.node}` : `${view.source.node} has no quorum`];
+}
+
+async function simulateLosses(
+  session: ClusterReader,
+  inspection: LiveInspection,
+  explanation: Explanation,
+  ids: readonly string[],
+): Promise<string[]> {
+  const { status, view } = inspection;
   // Unless exactly one partition has quorum, a takeover cannot be predicted. Another remark reports that.
   if (!view.isDecided) return [];
   const { clusterNode, fullXml } = await observe(session);

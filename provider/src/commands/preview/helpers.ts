@@ -1,5 +1,6 @@
 /** Recognizes the resources that the package declares for itself: its agents, their clones and constraints, and its files. */
 import { isPackageFile } from "../../model/files";
+import { gateConstraintIds } from "../../model/gate";
 import { healthCheckBanConstraint, healthCheckPreference, packageAgent } from "../../model/healthCheck";
 import { hotStandbyCloneId } from "../../model/hotStandby";
 import { graceConstraintIds } from "../../model/stackAgents";
@@ -25,7 +26,9 @@ function agentObjectIds({ inputs: { resourceId, agent, options } }: Operation): 
   const id = String(resourceId);
   if (agent !== packageAgent(id)) return [];
   const { service = "" } = (options ?? {}) as { service?: string };
-  const constraints = Object.values(graceConstraintIds(String(service)));
+  const constraints = [graceConstraintIds, gateConstraintIds].flatMap((idsOf) =>
+    Object.values<string>(idsOf(String(service))),
+  );
   return [id, hotStandbyCloneId(id), healthCheckBanConstraint(id).id, healthCheckPreference(id).id, ...constraints];
 }
 

@@ -4,7 +4,7 @@ import { queueOfNode, type Queues } from "../../remotePostfix/queues";
 import { readDeliveries } from "../../remotePostfix/delivery";
 import { readSpoolReplicas } from "../../remotePostfix/replicas";
 import { findUnmanagedServices, readServiceQueues, type UnmanagedService } from "../../remotePostfix/unmanaged";
-import { probeSmtp, probeStandbys, findSmtpTargetsWithPorts, type SmtpProbe } from "../../remotePostfix/intake";
+import { probeSmtp, probeStandbys, type SmtpProbe } from "../../remotePostfix/intake";
 import { inspectCluster, type ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
@@ -27,6 +27,7 @@ import type { StackChoice } from "../../pulumi/cli";
 import { exportClusterResources } from "../stackState";
 import { UsageError } from "../usage";
 import type { ClusterSession, SessionOwner } from "../../session/clusterSession";
+import { findServedTargets, servesWithoutQuorum } from "../../diagnosis/gate";
 
 export const statusCommand = defineCommand({
   usage: "[--watch | --json] [CONNECTION]",
@@ -112,7 +113,7 @@ export function createStatusReader(
   let probes: { at: number; of: string; found: Promise<SmtpProbe[]>; standbys: Promise<SmtpProbe[]> } | undefined;
   return async () => {
     const inspection = await inspectCluster(session);
-    const targets = findSmtpTargetsWithPorts(inspection);
+    const targets = findServedTargets(inspection);
     const targetsKey = JSON.stringify([targets, inspection.view.isDecided, inspection.view.disagreements]);
     // The probes are awaited last, so that they run while the state and the queues are read.
     if (probes?.of !== targetsKey || Date.now() - probes.at > probeCacheMs)
@@ -124,7 +125,9 @@ export function createStatusReader(
       };
     const { epoch } = inspection.cib.version;
     const isDriftStale = drift?.epoch !== epoch || (drift.found?.length && Date.now() - drift.at > driftCacheMs);
-    const declared = isDriftStale ? await (firstExport ?? exportStack()) : undefined;
+    const isComparable = !servesWithoutQuorum(inspection);
+    if (!isComparable) drift = undefined;
+    const declared = isDriftStale && isComparable ? await (firstExport ?? exportStack()) : undefined;
     firstExport = undefined;
     if (declared) drift = { epoch, at: Date.now(), found: await findStackDrift(session.deployment, declared) };
     if (queues?.of !== targetsKey || Date.now() - queues.at > queueCacheMs) {

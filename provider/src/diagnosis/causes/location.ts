@@ -17,6 +17,7 @@ import {
 import { joinWithAnd, type Evidence, type NodeCause } from "./evidence";
 import { commandRemedy, operatorRemedy, subjectIs, type Diagnostic, type Remedy } from "../diagnostic";
 import { isCurrentFilesRule } from "../../model/constraints";
+import { closedGates, gateAttribute } from "../../model/gate";
 
 /** Returns the nodes that location constraints exclude for the subjects, including by patterns, sets and rules. */
 export function locationCauses(evidence: Evidence, subjects: readonly string[]): NodeCause[] {
@@ -153,6 +154,19 @@ function banCauses(evidence: Evidence, constraint: XmlElement, subject: string):
             nodes: [name],
             diagnose: () => healthBanDiagnostic(evidence, constraint.attributes.rsc ?? subject, check, name),
           };
+        const closure = rule && findGateClosure(evidence, id, rule, name);
+        if (closure !== undefined)
+          return {
+            key: `${subject} ${id} ${name}`,
+            nodes: [name],
+            diagnose: (): Diagnostic => ({
+              code: "gate-closed",
+              nodes: [name],
+              constraint: id,
+              subject,
+              text: `${name} does not take ${subject} as long as ${closure}`,
+            }),
+          };
         const qualifiers = [
           ...(pattern === undefined ? [] : [`rsc-pattern ${pattern}`]),
           ...(rule ? [formatRule(rule)] : []),
@@ -175,6 +189,19 @@ function banCauses(evidence: Evidence, constraint: XmlElement, subject: string):
         };
       }),
   );
+}
+
+/** Says why the gate is closed on the node. Returns undefined if the rule is not that of a gate. */
+function findGateClosure(
+  { placement }: Evidence,
+  constraint: string,
+  rule: XmlElement,
+  node: string,
+): string | undefined {
+  const attribute = child(rule, "expression")?.attributes.attribute ?? "";
+  const state = placement.nodes.find(({ name }) => name === node)?.attributes.get(attribute)?.value ?? "";
+  const isOfGate = attribute.endsWith(gateAttribute("")) && /^location-.+-closed$/.test(constraint);
+  return isOfGate ? closedGates.get(state) : undefined;
 }
 
 /** Returns the ID of the health check whose bans the rule enforces, or undefined for any other rule. */

@@ -11,13 +11,14 @@ import {
   type PostfixSnapshot,
 } from "../evidence";
 import type { ClusterStatus } from "../../model/status";
-import type { JointView } from "../../model/jointView";
+import { isGated, type JointView } from "../../model/jointView";
 import { parseQuorumFlags } from "../../model/votes";
 import { pythonCommand } from "../../common/python";
 import {
   asPacemakerError,
   findNodeByName,
   parseToolOutput,
+  readPartitionStatus,
   readStatus,
   type NodeClient,
 } from "../../cluster/nodes/nodeSet";
@@ -36,6 +37,7 @@ import { readPostfixSetups } from "../../remotePostfix/configDifferences";
 import { describeDevices } from "../../fencing/agents";
 import { tryDevice, type DeviceTrial } from "../../fencing/trial";
 import { enabledFencingDevices } from "../../model/fencing";
+import { observeSideOf } from "../../diagnosis/observeAnySide";
 
 /** A node that could not be inspected, with the error that prevented it. */
 export interface UninspectedNode {
@@ -56,9 +58,10 @@ export async function collectLintEvidence(
   session: ClusterReader,
 ): Promise<{ evidence: LintEvidence; unseen: readonly UninspectedNode[] }> {
   const { view, clusterNode: source } = await readJointView(session);
+  const isOwnSide = isGated(view.source.status) && !view.source.status.quorate;
   // This throws. The search for another node with quorum could find one whose status is out of date.
-  if (!view.source.status.quorate && view.disagreements.length > 0) await readStatus(source);
-  const { clusterNode, status, fullXml: whole } = await observe(session);
+  if (!isOwnSide && !view.source.status.quorate && view.disagreements.length > 0) await readStatus(source);
+  const { clusterNode, status, fullXml: whole } = await (isOwnSide ? observeSideOf(source) : observe(session));
   const quorum = await readQuorum(clusterNode, view);
   const clusterEvidence = parseToolOutput(clusterNode, "cibadmin", whole, (text) =>
     createLintEvidence(text, status, { ...quorum, view }),
@@ -83,7 +86,7 @@ export async function collectLintEvidence(
       }
     }),
   );
-  const statusAfter = await readStatus(clusterNode);
+  const statusAfter = await (isOwnSide ? readPartitionStatus : readStatus)(clusterNode);
   return { evidence: { ...clusterEvidence, nodes, status: withoutChangedResources(status, statusAfter) }, unseen };
 }
 

@@ -5,12 +5,14 @@ import { isFalse, isTrue } from "../../model/placement";
 import { findProperty } from "../../model/propertyNames";
 import { missingVoteRemedy } from "../../model/votes";
 import { votingNodeNames, type LintEvidence, type LintProblem, type LintRule } from "../evidence";
+import { hasGate } from "./gate";
 
 export const clusterRules = {
   "no-fencing": (evidence) => {
     const { name, value: enabled } = fencingProperty(evidence);
     if (votingNodeNames(evidence).length < 2) return [];
     const devices = fencingDevices(evidence.cib);
+    if (isFalse(enabled) && hasGate(evidence.cib)) return [];
     if (isFalse(enabled))
       return [
         {
@@ -53,7 +55,9 @@ export const clusterRules = {
   },
 
   "quorum-ignored": (evidence) =>
-    evidence.placement.properties["no-quorum-policy"] === "ignore" && votingNodeNames(evidence).length > 1
+    evidence.placement.properties["no-quorum-policy"] === "ignore" &&
+    votingNodeNames(evidence).length > 1 &&
+    !hasGate(evidence.cib)
       ? [
           {
             object: "cluster",
@@ -67,6 +71,7 @@ export const clusterRules = {
 
   "two-node-quorum": (evidence) => {
     const { quorumFlags: flags } = evidence;
+    if (hasGate(evidence.cib)) return [];
     const flagsThatKeepQuorum = ["2Node", "Qdevice", "AutoTieBreaker"];
     if (!flags || votingNodeNames(evidence).length !== 2 || evidence.nodesWithoutDeviceVote?.length) return [];
     return flags.some((flag) => flagsThatKeepQuorum.includes(flag))
@@ -93,8 +98,8 @@ export const clusterRules = {
         ]
       : [],
 
-  "no-wait-for-all": ({ quorumFlags: flags }) =>
-    flags?.includes("2Node") && !flags.includes("WaitForAll")
+  "no-wait-for-all": ({ quorumFlags: flags, cib }) =>
+    flags?.includes("2Node") && !flags.includes("WaitForAll") && !hasGate(cib)
       ? [
           {
             object: "cluster",

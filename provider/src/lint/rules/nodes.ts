@@ -31,6 +31,7 @@ import {
   type LintProblem,
   type LintRule,
 } from "../evidence";
+import { gatedMembers } from "../../model/gateObstacles";
 
 export const nodeRules = {
   "enabled-unit": (evidence) => {
@@ -124,6 +125,10 @@ export const nodeRules = {
     findAddressResources(evidence).flatMap(({ primitive, ip }): LintProblem[] => {
       const status = evidence.status.resources.get(primitive.id);
       if (!status || hasOperationInProgress(status)) return [];
+      // A gate leaves the address to a missing node that still serves there.
+      const offline = evidence.status.nodes.filter(({ online }) => !online).map(({ name }) => name);
+      const isLeft =
+        status.nodes.length === 0 && offline.length > 0 && gatedMembers(evidence.cib).includes(primitive.id);
       const holders = [...addressesByHost(evidence)].flatMap(([node, addresses]) =>
         evidence.cib
           .memo(
@@ -136,10 +141,10 @@ export const nodeRules = {
           )
           .map((address) => ({ node, address })),
       );
-      const strays = holders.filter(({ node }) => !status.nodes.includes(node));
+      const strays = holders.filter(({ node }) => !status.nodes.includes(node) && !(isLeft && offline.includes(node)));
       if (strays.length > 0) return strays.map((holder) => strayAddressProblem(primitive.id, holder));
       const isAnswered = [...evidence.nodes.values()].some(({ answering }) => answering.has(ip));
-      return holders.length === 0 && status.nodes.length === 0 && isAnswered
+      return holders.length === 0 && status.nodes.length === 0 && isAnswered && !isLeft
         ? [addressInUseProblem(primitive.id, ip)]
         : [];
     }),
