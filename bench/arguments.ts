@@ -2,6 +2,7 @@
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { suites, type Suite } from "../lab";
+import { twoNodeFaults, twoNodeSides, type TwoNodeFault, type TwoNodeSide } from "./twoNodesFigures";
 
 export const parts = [
   "failover",
@@ -9,6 +10,7 @@ export const parts = [
   "requires",
   "intake",
   "moves",
+  "two-nodes",
   "keepalived",
   "hang",
   "smtp",
@@ -33,9 +35,12 @@ export interface BenchOptions {
   suite: Suite;
   /** How often each thing is measured. */
   rounds: number;
-  /** The same for the parts "drill", "intake", "moves", "replication" and "fencing", whose rounds are long. */
+  /** The same for the parts "drill", "intake", "moves", "two-nodes", "replication" and "fencing", whose rounds are long. */
   drillRounds: number;
   only: Part[];
+  /** What the part "two-nodes" measures. */
+  faults: readonly TwoNodeFault[];
+  sides: readonly TwoNodeSide[];
   /** How many primitives, in groups of five. */
   sizes: number[];
   /** How many clusters at once. */
@@ -59,6 +64,7 @@ results.svg and the tables of docs/reference/measurements.md.
                      requires         a planned failover with and without required services, cold and hot
                      intake           a full queue and a hung policy server, beside a hung Postfix (slow)
                      moves            a planned move, a kill, a hang and a power cut, without and with gracePeriod (slow)
+                     two-nodes        the guide's program on two nodes beside keepalived: faults, bad days, idle cost (slow)
                      keepalived       moves, crashes and dead links, with default and fast values, beside keepalived (slow)
                      hang             the same for a hung Postfix
                      smtp             up and destroy of an SmtpStack, beside pcs and Ansible
@@ -73,7 +79,11 @@ results.svg and the tables of docs/reference/measurements.md.
                      preview          a preview of new addresses
                      preview-changes  a preview of changed addresses (slow)
                      size             lint, status, graph and adopt of 300 and 3000 primitives (needs no lab)
-  --rounds N       how often each is measured (5; "drill", "intake", "moves", "replication" and "fencing": 3)
+  --rounds N       how often each is measured (5; "drill", "intake", "moves", "two-nodes", "replication" and
+                   "fencing": 3)
+  --rows LIST      for "two-nodes", with --out: only the faults whose names contain one of these texts (all)
+                     ${twoNodeFaults.join("\n                     ")}
+  --side NAME      for "two-nodes", with --out: only ours, or only keepalived (both)
   --sizes LIST     numbers of addresses, in groups of five (10,100,300). The previews take the largest. Above 100,
                    "scale" creates them once, and with Pulumi alone
   --clusters N     for "clusters" (10)
@@ -92,6 +102,8 @@ export function parseArguments(words: readonly string[]): BenchOptions {
       report: { type: "boolean", default: false },
       only: { type: "string", multiple: true, default: [] },
       rounds: { type: "string" },
+      rows: { type: "string" },
+      side: { type: "string" },
       sizes: { type: "string", default: "10,100,300" },
       clusters: { type: "string", default: "10" },
       writers: { type: "string", default: "200" },
@@ -105,6 +117,10 @@ export function parseArguments(words: readonly string[]): BenchOptions {
   const only = values.only.flatMap((names) => names.split(","));
   for (const name of only)
     if (!(parts as readonly string[]).includes(name)) throw new Error(`"${name}" is none of ${parts.join(", ")}.`);
+  const sides = twoNodeSides.filter((name) => name === (values.side ?? name));
+  if (sides.length === 0) throw new Error(`--side takes ${twoNodeSides.join(" or ")}, not "${values.side}".`);
+  if ((values.rows ?? values.side) !== undefined && values.out === undefined)
+    throw new Error("--rows and --side need --out, because the stored results come from a whole run.");
   return {
     help: values.help,
     report: values.report,
@@ -112,6 +128,8 @@ export function parseArguments(words: readonly string[]): BenchOptions {
     rounds: count("--rounds", values.rounds ?? "5"),
     drillRounds: count("--rounds", values.rounds ?? "3"),
     only: only.length > 0 ? (only as Part[]) : [...parts],
+    faults: values.rows === undefined ? twoNodeFaults : faultsNamedBy(values.rows.split(",")),
+    sides,
     sizes: values.sizes.split(",").map((size) => count("--sizes", size)),
     clusters: count("--clusters", values.clusters),
     writerRounds: count("--writers", values.writers),
@@ -123,6 +141,13 @@ export function parseArguments(words: readonly string[]): BenchOptions {
 /** Where the repository keeps the results of a suite. */
 export function folderOf(suite: Suite): string {
   return suite === "bookworm" ? __dirname : join(__dirname, suite);
+}
+
+function faultsNamedBy(texts: readonly string[]): TwoNodeFault[] {
+  for (const text of texts)
+    if (!twoNodeFaults.some((name) => name.includes(text)))
+      throw new Error(`"${text}" is in none of ${twoNodeFaults.join(", ")}.`);
+  return twoNodeFaults.filter((name) => texts.some((text) => name.includes(text)));
 }
 
 function count(option: string, text: string): number {

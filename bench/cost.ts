@@ -24,12 +24,20 @@ const inputs = {
   "with the fast values": { ...readmeInputs, ...fastTakeover.stack },
 };
 
-/** Returns the mean of the nodes. */
-export async function idleMsPerSecond(lab: Lab): Promise<number> {
-  const usedMs = (): number =>
-    Number(/usage_usec (\d+)/.exec(readFileSync(join(unifiedCgroup(lab.name), "cpu.stat"), "utf8"))![1]) / 1000;
+export async function settle(lab: Lab): Promise<void> {
   await awaitIdle(lab);
   await sleep(settleSeconds * 1000);
+}
+
+export async function idleMsPerSecond(lab: Lab): Promise<number> {
+  await settle(lab);
+  return usedMsPerSecond(lab);
+}
+
+/** Returns the mean of the nodes. */
+export async function usedMsPerSecond(lab: Lab): Promise<number> {
+  const usedMs = (): number =>
+    Number(/usage_usec (\d+)/.exec(readFileSync(join(unifiedCgroup(lab.name), "cpu.stat"), "utf8"))![1]) / 1000;
   const before = usedMs();
   await sleep(idleSeconds * 1000);
   return (usedMs() - before) / idleSeconds / lab.nodes.length;

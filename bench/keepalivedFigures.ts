@@ -11,6 +11,17 @@ export const contenderNames = [
 export const likeKeepalived = "our check with keepalived's times";
 export type ContenderName = (typeof contenderNames)[number] | typeof likeKeepalived;
 
+export const takeoverFaults = [
+  "move under load",
+  "planned move",
+  "Postfix killed",
+  "Postfix hangs",
+  "pulled cable",
+  "dead port",
+  "power cut",
+] as const;
+export type Takeover = (typeof takeoverFaults)[number];
+
 export const takeoverOutages = [
   "planned move",
   "Postfix killed",

@@ -23,6 +23,7 @@ import { readResults } from "./results";
 import { mostCompared, scaleBenchmarks, standingBenchmark } from "./scale";
 import { sizeBenchmarks } from "./size/measure";
 import { smtpBenchmarks } from "./smtp";
+import { measureTwoNodes, onPairs } from "./twoNodes/measure";
 import { measureWriters } from "./writers";
 import { measureFencing } from "./fencing";
 
@@ -43,7 +44,16 @@ interface Bench {
 }
 
 /** These parts bring up their own labs, or need none. */
-const separateParts = ["clusters", "formation", "keepalived", "hang", "replication", "fencing", "size"] as const;
+const separateParts = [
+  "clusters",
+  "formation",
+  "two-nodes",
+  "keepalived",
+  "hang",
+  "replication",
+  "fencing",
+  "size",
+] as const;
 type SharedPart = Exclude<Part, (typeof separateParts)[number]>;
 const isShared = (part: Part): part is SharedPart => !separateParts.some((separate) => separate === part);
 
@@ -107,7 +117,12 @@ async function measure(options: BenchOptions, cleanUp: (() => void)[]): Promise<
     await write(failures);
   };
   if (options.only.includes("size")) await part("size", () => runInterleaved(sizeBenchmarks(), rounds, figures, say));
-  if (!needsLab(options)) return print(figures);
+  if (options.only.includes("two-nodes"))
+    await onPairs(options, async (labs) => {
+      machine = thisMachine(suite, (labs.ours ?? labs.keepalived)!.versions);
+      await part("two-nodes", () => measureTwoNodes(labs, options, figures, cleanUp, say), options.drillRounds);
+    });
+  if (options.only.every((wanted) => wanted === "size" || wanted === "two-nodes")) return print(figures);
   const name = `bench-${suite}`;
   // Where only clusters are measured, it tells the versions.
   const lab = await labUp({ suite, name, nodes: 3 }, say);
@@ -161,7 +176,9 @@ function takeDownOnSignals(options: BenchOptions, cleanUp: readonly (() => void)
     process.once(signal, () => {
       endRunning();
       say(`${signal}: taking down what is up`);
-      const ours = labNames().filter((name) => /^bench-(bookworm|trixie|machines|virtual|c\d+)$/.test(name));
+      const ours = labNames().filter((name) =>
+        /^bench-(bookworm|trixie|machines|virtual|ours|keepalived|c\d+)$/.test(name),
+      );
       for (const name of options.keep ? [] : ours) labDownAtOnce(name, signal);
       for (const clean of cleanUp) clean();
       process.exit(130);

@@ -6,12 +6,14 @@ import { costFigure, costMeasures, costPrograms } from "./costFigures";
 import { describeMachine } from "../harness/figures/machine";
 import { withTwoDigits, type Figures } from "./measure";
 import { keepalivedHead, keepalivedRows } from "./keepalived/table";
-import { costRatios, ratios, replicationRatio, type Derived } from "./ratios";
+import { costRatios, ratios, replicationRatio, twoNodeIdleRatio, type Derived } from "./ratios";
 import { replicationFigures } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
 import { table } from "../harness/figures/table";
 import { likeKeepalived, takeoverFigure } from "./keepalivedFigures";
 import { fencingFigures } from "./fencingFigures";
+import { twoNodeHead, twoNodeRows } from "./twoNodes/table";
+import { addressAlone, idleMeasure, loadedDays, loadMeasure, twoNodeFigure, twoNodeSides } from "./twoNodesFigures";
 
 export const pageFile = join(__dirname, "../docs/reference/measurements.md");
 
@@ -36,6 +38,9 @@ export async function fillPage(page: string, figures: Figures): Promise<string> 
 
 function tablesOf(figures: Figures): Record<string, string> {
   return {
+    "two-nodes": measuredTable(twoNodeHead, twoNodeRows(figures)),
+    "two-nodes-clients": twoNodeClientsTable(figures),
+    "two-nodes-idle": twoNodeIdleTable(figures),
     requires: requiresTable(figures),
     keepalived: measuredTable(keepalivedHead, keepalivedRows(figures)),
     hang: hangTable(figures),
@@ -45,6 +50,25 @@ function tablesOf(figures: Figures): Record<string, string> {
     cost: costTable(figures),
     runs: runsTables(figures),
   };
+}
+
+function twoNodeClientsTable(figures: Figures): string {
+  const rows = loadedDays.flatMap((day) =>
+    (["messages accepted", "longest wait"] as const).map((what): Row => [
+      loadMeasure(day, what),
+      ...twoNodeSides.map((side) => twoNodeFigure(side, loadMeasure(day, what))),
+    ]),
+  );
+  return mediansTable(figures, ["messages, or seconds", ...twoNodeHead.slice(1)], rows);
+}
+
+function twoNodeIdleTable(figures: Figures): string {
+  const names = ([addressAlone, "ours"] as const).map((side) => twoNodeFigure(side, idleMeasure));
+  return mediansTable(
+    figures,
+    ["cost", addressAlone, twoNodeHead[1], "ratio"],
+    [[idleMeasure, ...names, twoNodeIdleRatio]],
+  );
 }
 
 function hangTable(figures: Figures): string {

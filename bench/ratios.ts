@@ -8,6 +8,7 @@ import { moveFigure } from "./movesFigures";
 import { replicationFigures } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
+import { addressAlone, idleMeasure, twoNodeFigure } from "./twoNodesFigures";
 
 /** A value that is computed from the figures; undefined where these were not measured. */
 export interface Derived {
@@ -25,6 +26,12 @@ export const replicationRatio = ratio(
   "a dead active node less the timeouts, over a planned move",
   [replicationFigures.active, replicationFigures.timeouts],
   replicationFigures.move,
+);
+
+export const twoNodeIdleRatio = ratio(
+  "processor time of an idle node: the guide's program on two nodes over only an address",
+  twoNodeFigure("ours", idleMeasure),
+  twoNodeFigure(addressAlone, idleMeasure),
 );
 
 export const intakeRatios: readonly Derived[] = (["cold", "hot"] as const).flatMap((standby) =>
@@ -132,6 +139,7 @@ export const comparisons: readonly Derived[] = [
   ...Object.values(ratios),
   ...intakeRatios,
   ...moveRatios,
+  twoNodeIdleRatio,
   ...keepalivedRatios,
   replicationRatio,
   ...sizeRatios,

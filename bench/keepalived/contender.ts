@@ -7,7 +7,7 @@ import { sh } from "../../harness/postfix/stack";
 import { cutNode, type Lab } from "../../lab";
 import { repairServiceNetwork } from "../../lab/serviceNetwork";
 import { cutPower, outageSeconds, restorePower } from "../faults";
-import { takeoverFigure, type ContenderName, type TakeoverMeasure } from "../keepalivedFigures";
+import { takeoverFigure, type ContenderName, type Takeover, type TakeoverMeasure } from "../keepalivedFigures";
 import type { Benchmark } from "../measure";
 
 /** Kills every process. An smtpd that outlived its master would keep the port open, and keepalived would see a hang. */
@@ -61,6 +61,19 @@ export function contenderBenchmark(lab: Lab, contender: Contender, rounds: numbe
 }
 
 async function measureRound(lab: Lab, contender: Contender, phase: number, part: TakeoverPart): Promise<Measured> {
+  const { "Postfix hangs": hang, ...others } = takeovers(lab, contender, phase);
+  if (part === "hang") return hang();
+  const measured: Measured = {};
+  for (const measure of Object.values(others)) Object.assign(measured, await measure());
+  return measured;
+}
+
+/** By fault: a function that restores the contender, causes the fault, and returns what the clients saw. */
+export function takeovers(
+  lab: Lab,
+  contender: Omit<Contender, "name">,
+  phase: number,
+): Record<Takeover, () => Promise<Measured>> {
   const untilAddressLeaves = (node: string, script: string): Promise<string> =>
     sh(lab, node, `${script}; while [ -n "$(ip -o address show to ${lab.floatingAddress})" ]; do sleep 0.1; done`);
   const move = (node: string): Promise<string> => untilAddressLeaves(node, contender.handOver(node));
@@ -96,16 +109,25 @@ async function measureRound(lab: Lab, contender: Contender, phase: number, part:
   const onActiveNode = async <Result>(work: (node: string) => Promise<Result>): Promise<Result> =>
     work(await contender.restore());
 
-  if (part === "hang") return { "Postfix hangs": await postfixFault(hungPostfix.apply) };
-  const loaded = await onActiveNode((node) => underLoad(lab, { recipient }, () => move(node)));
-  const measured: Measured = {
-    "move under load, errors": loaded.refused + loaded.broken,
-    "move under load, longest wait": loaded.longestWaitSeconds,
-    "planned move": await onActiveNode((node) => outageSeconds(lab, () => move(node))),
-    "Postfix killed": await postfixFault(killPostfix, contender.restartsInPlace),
-    "pulled cable": await networkFault(pullCable),
-    "dead port": await networkFault(killPort),
+  return {
+    async "move under load"() {
+      const loaded = await onActiveNode((node) => underLoad(lab, { recipient }, () => move(node)));
+      return {
+        "move under load, errors": loaded.refused + loaded.broken,
+        "move under load, longest wait": loaded.longestWaitSeconds,
+      };
+    },
+    "planned move": async () => ({
+      "planned move": await onActiveNode((node) => outageSeconds(lab, () => move(node))),
+    }),
+    "Postfix killed": async () => ({ "Postfix killed": await postfixFault(killPostfix, contender.restartsInPlace) }),
+    "Postfix hangs": async () => ({ "Postfix hangs": await postfixFault(hungPostfix.apply) }),
+    "pulled cable": async () => ({ "pulled cable": await networkFault(pullCable) }),
+    "dead port": async () => ({ "dead port": await networkFault(killPort) }),
+    async "power cut"() {
+      const measured: Measured = {};
+      for (const cut of contender.powerCuts) measured[cut.measure] = await cut.run(powerCut);
+      return measured;
+    },
   };
-  for (const cut of contender.powerCuts) measured[cut.measure] = await cut.run(powerCut);
-  return measured;
 }

@@ -29,16 +29,27 @@ export async function ourContender(lab: Lab, project: BenchProject, name: Conten
     10,
   );
   return {
+    ...pacemakerContender(lab, standby, checkSeconds),
     name,
+    powerCuts: [
+      powerCut(lab, standby, "power cut", (dc, holder) => (holder === dc ? otherNodes(lab, dc)[0]! : holder)),
+      ...(isFast ? [powerCut(lab, standby, "power cut, active DC", (dc) => dc)] : []),
+    ],
+  };
+}
+
+/** What all of our programs have in common. `checkSeconds` is the interval of the health check. */
+export function pacemakerContender(
+  lab: Lab,
+  standby: Standby,
+  checkSeconds: number,
+): Omit<Contender, "name" | "powerCuts"> {
+  return {
     restartsInPlace: standby === "cold",
     async restore() {
       await restore(lab, standby);
       return addressNode(lab);
     },
-    powerCuts: [
-      powerCut(lab, standby, "power cut", (dc, holder) => (holder === dc ? otherNodes(lab, dc)[0]! : holder)),
-      ...(isFast ? [powerCut(lab, standby, "power cut, active DC", (dc) => dc)] : []),
-    ],
     handOver: (node) => `crm_attribute --node ${node} --name standby --update on`,
     awaitCheck: (phase) => `${awaitEndOfCheck}; sleep ${phase * checkSeconds}`,
     // Corosync's token has no period to which a fault could be tied.

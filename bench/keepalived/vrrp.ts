@@ -14,6 +14,8 @@ interface Timing {
   readonly checkSeconds: number;
 }
 
+export const defaultTiming: Timing = { advertSeconds: 1, checkSeconds: 2 };
+
 const checkScript = "/usr/local/sbin/smtp-greets";
 /** The check and keepalived create these files, so that the bench can wait for them. */
 const checkedFile = "/run/smtp-checked";

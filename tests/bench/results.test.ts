@@ -11,6 +11,7 @@ import { filesOf, publish, publishedFolder } from "../../bench/publish";
 import { tables } from "../../bench/report";
 import { requiresFigures } from "../../bench/requiresFigures";
 import { formatResults, readResults } from "../../bench/results";
+import { addressAlone, idleMeasure, twoNodeFigure } from "../../bench/twoNodesFigures";
 
 const page = readFileSync(pageFile, "utf8");
 
@@ -132,6 +133,36 @@ test("defaults are compared with keepalived's defaults, and fast values with its
     "| move under load, errors | - | - | 10 | 0 | - |",
   ])
     assert.ok(printed.includes(row), `${row} is missing in:\n${printed}`);
+});
+
+describe("the part two-nodes", () => {
+  test("shows the median of an outage, the errors of the worst round, and the idle ratio", async () => {
+    const figures = measure(new Figures(), "two-nodes", {
+      [twoNodeFigure("ours", "only that node boots")]: [7, 8.5, 30],
+      [twoNodeFigure("keepalived", "only that node boots")]: [6, 5, 7],
+      [twoNodeFigure("ours", "heartbeats lost for 60 s, errors")]: [0, 3, 0],
+      [twoNodeFigure("ours", "heartbeats lost for 60 s, messages accepted")]: [350, 340, 360],
+      [twoNodeFigure("ours", idleMeasure)]: [28, 28, 28],
+      [twoNodeFigure(addressAlone, idleMeasure)]: [8, 8, 8],
+    });
+    const text = (await fillPage(page, figures)).replace(/ +/g, " ");
+    for (const row of [
+      "| only that node boots | 8.5 | 6 |",
+      "| heartbeats lost for 60 s, errors | 3 | - |",
+      "| heartbeats lost for 60 s, messages accepted | 350 | - |",
+      `| ${idleMeasure} | 8 | 28 | 3.50 |`,
+    ])
+      assert.ok(text.includes(row), `${row} is missing in:\n${text}`);
+  });
+
+  test("measures some rows or one side, but not into the stored results", () => {
+    const { faults, sides } = parseArguments(["--rows", "hangs,idle", "--side", "ours", "--out", "trial"]);
+    assert.deepEqual([faults, sides], [["idle", "Postfix hangs"], ["ours"]]);
+    assert.throws(() => parseArguments(["--side", "ours"]), /need --out/);
+    assert.throws(() => parseArguments(["--rows", "idle"]), /need --out/);
+    assert.throws(() => parseArguments(["--side", "both", "--out", "trial"]), /takes ours or keepalived/);
+    assert.throws(() => parseArguments(["--rows", "flood", "--out", "trial"]), /"flood" is in none of/);
+  });
 });
 
 test("a page that lacks a marker is refused", async () => {
