@@ -16,7 +16,7 @@ export type Fault =
   | { readonly kind: "freeze"; readonly node: string; readonly isSilent: boolean }
   /**
    * SIGSTOP or SIGKILL for one daemon of a service, or for all. systemd and Pacemaker may restart what was killed. The
-   * end of a kill starts the units of corosync and Pacemaker, and leaves Postfix to Pacemaker.
+   * end of a kill starts the units of corosync and Pacemaker, and leaves the others to Pacemaker.
    */
   | { readonly kind: "stall" | "kill"; readonly node: string; readonly service: Service; readonly daemon?: string }
   /** All daemons of Pacemaker are killed, and systemd does not restart them. Corosync and the resources run on. */
@@ -135,7 +135,7 @@ export class Faults {
     else if (fault.kind === "stall") signalDaemons(daemons, "SIGCONT");
     else if (fault.kind === "deadPacemaker")
       await onNode(lab, fault.node, "sh", "-ec", `${withRestart}; ${startUnits}`);
-    else if (fault.kind === "kill" && fault.service !== "postfix")
+    else if (fault.kind === "kill" && ["corosync", "pacemaker"].includes(fault.service))
       await onNode(lab, fault.node, "sh", "-ec", startUnits);
   }
 }

@@ -1,16 +1,19 @@
 /** Finds and signals the daemons of a container from the host, by its cgroups. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Lab } from "../../lab";
 import { allProcesses, unifiedCgroup } from "../../lab/cgroups";
 
-export const services = ["corosync", "pacemaker", "postfix"] as const;
+/** "agents" stands for the background processes of this package's agents. */
+export const services = ["corosync", "pacemaker", "postfix", "agents"] as const;
 export type Service = (typeof services)[number];
 
 export interface Daemon {
   /** The id on the host. */
   readonly pid: number;
   /** The kernel's name of the process, which has at most 15 characters. */
+  readonly command: string;
+  /** The same, or for an agent the name of its file, such as "smtp_check.gatekeeper". */
   readonly name: string;
 }
 
@@ -24,19 +27,34 @@ function readProcess(pid: number, file: string): string {
   }
 }
 
-/** Returns the daemons in the unit of a service. The agents that Pacemaker has started are not among them. */
+/** Returns the name of the file in which an agent has noted the id of this process. */
+function agentFileOf(pid: number): string {
+  const folder = "root/run/resource-agents";
+  const idOnNode = /^NSpid:.*\s(\d+)$/m.exec(readProcess(pid, "status"))?.[1];
+  try {
+    const files = readdirSync(`/proc/${pid}/${folder}`, { withFileTypes: true }).filter((entry) => entry.isFile());
+    return files.find(({ name }) => readProcess(pid, `${folder}/${name}`).startsWith(`${idOnNode} `))?.name ?? "";
+  } catch {
+    return ""; // The process has already exited, or no agent has run.
+  }
+}
+
+/** Returns the daemons of a service. The agents run in Pacemaker's unit, but are not among its daemons. */
 export function daemonsOf(lab: Lab, node: string, service: Service): Daemon[] {
-  const unit = new RegExp(`/${service}(@-)?\\.service$`, "m");
+  const unit = new RegExp(`/${service === "agents" ? "pacemaker" : service}(@-)?\\.service$`, "m");
   return allProcesses(payloadOf(lab, node))
     .filter((pid) => unit.test(readProcess(pid, "cgroup")))
-    .map((pid) => ({ pid, name: readProcess(pid, "comm") }))
-    .filter(({ name }) => name !== "" && (service === "postfix" || name.startsWith(service)));
+    .map((pid) => {
+      const command = readProcess(pid, "comm");
+      return { pid, command, name: service === "agents" ? agentFileOf(pid) : command };
+    })
+    .filter(({ name }) => name !== "" && (service === "postfix" || service === "agents" || name.startsWith(service)));
 }
 
 /** Signals those of the daemons that still run. */
 export function signalDaemons(daemons: readonly Daemon[], signal: NodeJS.Signals): void {
-  for (const { pid, name } of daemons) {
-    if (readProcess(pid, "comm") !== name) continue;
+  for (const { pid, command } of daemons) {
+    if (readProcess(pid, "comm") !== command) continue;
     try {
       process.kill(pid, signal);
     } catch (error) {

@@ -17,7 +17,12 @@ const [two, three] = [
   ["a", "b"],
   ["a", "b", "c"],
 ];
-const daemons = { corosync: ["corosync"], pacemaker: ["pacemakerd", "pacemaker-based"], postfix: ["master", "qmgr"] };
+const daemons = {
+  corosync: ["corosync"],
+  pacemaker: ["pacemakerd", "pacemaker-based"],
+  postfix: ["master", "qmgr"],
+  agents: ["smtp_check.gatekeeper"],
+};
 const power = (node: string): Fault => ({ kind: "power", node });
 const split = (...sides: string[][]): Fault => ({ kind: "heartbeats", sides });
 
@@ -124,6 +129,7 @@ describe("the nodes that could take mail", () => {
     ["need no cluster network", [{ kind: "link", node: "b", network: "cluster", keepsCarrier: false }], three],
     ["need the service network", [{ kind: "link", node: "a", network: "service", keepsCarrier: true }], ["b", "c"]],
     ["need Postfix", [{ kind: "stall", node: "a", service: "postfix" }], ["b", "c"]],
+    ["need no agent", [{ kind: "stall", node: "b", service: "agents" }], three],
     ["are not frozen", [{ kind: "freeze", node: "a", isSilent: false }], ["b", "c"]],
     ["include a holder without Pacemaker", [{ kind: "deadPacemaker", node: "a" }], three],
     ["include no other node without corosync", [{ kind: "stall", node: "b", service: "corosync" }], ["a", "c"]],

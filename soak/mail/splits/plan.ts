@@ -71,7 +71,7 @@ function drawFaults(random: Random, system: System): Fault[] {
     [2, () => [{ kind: "link", node, network: random.pick(networks), keepsCarrier }]],
     [4, () => random.pick(subsets(system.nodes)).map((one) => ({ kind: "power", node: one }))],
     [1, () => [{ kind: "freeze", node, isSilent: random.chance(0.5) }]],
-    [4, () => [drawSignal(random, system, node, random.pick(services))]],
+    [5, () => [drawSignal(random, system, node, random.pick(services))]],
     [1, () => [{ kind: "deadPacemaker", node }]],
   ];
   return random.pick(kinds.flatMap(([weight, draw]) => Array<typeof draw>(weight).fill(draw)))();
