@@ -15,7 +15,7 @@ const marks = {
     `<nvpair id="pulumi-no-fencing-mail_gate" name="stonith-enabled" value="false"/>`,
   more:
     `<rsc_defaults><meta_attributes id="pulumi-keep-one-mail_gate">` +
-    `<nvpair id="keep-one" name="multiple-active" value="stop_unexpected"/></meta_attributes></rsc_defaults>`,
+    `<nvpair id="pulumi-keep-one-mail_gate-multiple-active" name="multiple-active" value="stop_unexpected"/></meta_attributes></rsc_defaults>`,
   properties: { "stonith-enabled": "false" },
 };
 

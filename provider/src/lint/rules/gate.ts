@@ -29,9 +29,9 @@ export const gateRules = {
 export const hasGate = (cib: Cib): boolean => gatesIn(cib).length > 0;
 
 const markedIds = (cib: Cib): string[] =>
-  [...cib.ids.keys()]
-    .filter((id) => id.startsWith(gateDefaultsPrefix))
-    .map((id) => id.slice(gateDefaultsPrefix.length));
+  [...cib.ids]
+    .filter(([id, element]) => element === "meta_attributes" && id.startsWith(gateDefaultsPrefix))
+    .map(([id]) => id.slice(gateDefaultsPrefix.length));
 
 /** In a preview, a gate may have a stand-in agent, and is then known only by its marks. */
 export function gatesIn(cib: Cib): Primitive[] {
