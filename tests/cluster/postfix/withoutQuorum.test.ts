@@ -1,0 +1,193 @@
+/** `waitForQuorum: false` on two nodes with an IPv4 and an IPv6 address. The soak draws the combinations of faults. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { banner, eventually, remembered, succeeded } from "../../../harness/cluster";
+import { underLoad } from "../../../harness/delivery/load";
+import { recipient } from "../../../harness/delivery/stack";
+import { Operations } from "../../../harness/life/operations";
+import { startRelay } from "../../../harness/mail/relay";
+import { assertWhole, holders, macOf } from "../../../harness/network/stack";
+import { otherNodes, sh } from "../../../harness/postfix/stack";
+import { Faults, type Fault } from "../../../harness/withoutQuorum/faults";
+import { deployRelay, relayProgram } from "../../../harness/withoutQuorum/stack";
+import type { Lab } from "../../../lab";
+import { families } from "../../../lab/serviceNetwork";
+
+const gateOf = async (lab: Lab, node: string) =>
+  (await sh(lab, node, `crm_attribute -q -l reboot -N ${node} -n smtp_check_gate -G 2>/dev/null || :`)).trim();
+
+const awaitGate = (lab: Lab, node: string, value: string) =>
+  eventually(`the gate of ${node} to be "${value}"`, async () => (await gateOf(lab, node)) === value || undefined, 60);
+
+const awaitHolders = (lab: Lab, ...nodes: string[]) =>
+  eventually(
+    `both addresses on ${nodes.join(" and ")}`,
+    async () => {
+      for (const family of families) assert.deepEqual(await holders(lab, family), nodes.toSorted());
+      return true;
+    },
+    60,
+  );
+
+async function awaitWhole(lab: Lab): Promise<string> {
+  const look = async () => {
+    assert.ok(!(await remembered(lab)).includes("smtp_check_gate"));
+    return assertWhole(lab);
+  };
+  return eventually("a whole cluster", look, 120);
+}
+
+const ofAddresses = async (operations: Operations) => (await operations.words()).filter((one) => /smtp_ip/.test(one));
+
+/** The node has no free smtpd for as long as this process lives, and so greets nobody. */
+const occupy = `python3 -c '
+import socket, time
+open("/run/occupier", "w").write(str(__import__("os").getpid()))
+held = [socket.create_connection(("127.0.0.1", 25)) for _ in range(120)]
+time.sleep(120)' </dev/null >/dev/null 2>&1 &`;
+
+/** Drops the frames by which two nodes find each other at the address, but not those of the router. */
+const deafTo = (mac: string) =>
+  `nft 'add table netdev deaf; add chain netdev deaf in { type filter hook ingress device eth1 priority 0; }; add rule netdev deaf in ether saddr ${mac} drop'`;
+
+test("a relay without quorum", async (t) => {
+  const { lab, project } = await deployRelay(t, 2, { hasIpv6: true });
+  const relay = await startRelay(lab);
+  t.after(() => relay.stop());
+  const faults = new Faults(lab);
+  const split = (): Fault => ({ kind: "heartbeats", sides: lab.nodes.map(({ name }) => [name]) });
+
+  /** The cluster is whole before the work, and must become so again once its faults have ended. */
+  const scenario = (title: string, work: (holder: string, other: string) => Promise<void>) =>
+    t.test(title, async () => {
+      const holder = await awaitWhole(lab);
+      try {
+        await work(holder, otherNodes(lab, holder)[0]!);
+      } finally {
+        await faults.undoAll();
+      }
+      await awaitWhole(lab);
+    });
+
+  /** Nothing moves, and no client notices. */
+  const assertUnnoticed = async (work: () => Promise<unknown>) => {
+    const operations = await Operations.watch(lab);
+    const { errors } = await underLoad(lab, { recipient }, async () => {
+      await work();
+      await faults.undoAll();
+      await awaitWhole(lab);
+    });
+    assert.deepEqual({ errors, moves: await ofAddresses(operations) }, { errors: [], moves: [] });
+  };
+
+  await scenario("a lost heartbeat moves nothing", (_, other) =>
+    assertUnnoticed(async () => {
+      await faults.cause(split());
+      await awaitGate(lab, other, "served");
+    }),
+  );
+
+  await scenario("a stalled corosync moves nothing", (holder, other) =>
+    assertUnnoticed(async () => {
+      await faults.cause({ kind: "stall", node: holder, service: "corosync" });
+      await awaitGate(lab, other, "served");
+    }),
+  );
+
+  await scenario("a holder without Pacemaker keeps the address while it is busy, and loses it when it hangs", async (holder, other) => {
+    await faults.cause({ kind: "deadPacemaker", node: holder });
+    await awaitGate(lab, other, "served");
+    await sh(lab, holder, occupy);
+    // This is twice the time that a holder without a gatekeeper would get.
+    await assert.rejects(banner(lab, 14));
+    assert.deepEqual([await gateOf(lab, other), await holders(lab)], ["served", [holder]]);
+    await sh(lab, holder, "kill $(cat /run/occupier)");
+
+    await faults.cause({ kind: "stall", node: holder, service: "postfix" });
+    await awaitHolders(lab, holder, other);
+    assert.match(await banner(lab), new RegExp(other));
+  });
+
+  await scenario("a frozen holder that answers ARP does not keep clients out, and takes nothing back", async (holder, other) => {
+    await faults.cause({ kind: "freeze", node: holder, isSilent: false });
+    await awaitHolders(lab, holder, other);
+    assert.match(await banner(lab), new RegExp(other));
+    await faults.undoAll();
+    assert.equal(await awaitWhole(lab), other);
+  });
+
+  await scenario("nothing moves while the switch is away", async (holder, other) => {
+    const operations = await Operations.watch(lab);
+    await faults.cause({ kind: "switch", keepsCarrier: true });
+    await awaitGate(lab, other, "cut-off");
+    await faults.undoAll();
+    assert.equal(await awaitWhole(lab), holder);
+    assert.deepEqual(await ofAddresses(operations), []);
+  });
+
+  await scenario("of two holders that hear each other, the earlier one gives way", async (holder, other) => {
+    await faults.cause(split());
+    await sh(lab, other, deafTo(await macOf(lab, holder)));
+    await sh(lab, holder, deafTo(await macOf(lab, other)));
+    await awaitHolders(lab, holder, other);
+    await awaitGate(lab, other, "taken");
+    const operations = await Operations.watch(lab);
+    await Promise.all([holder, other].map((node) => sh(lab, node, "nft delete table netdev deaf")));
+    await awaitHolders(lab, other);
+    await faults.undoAll();
+    assert.equal(await awaitWhole(lab), other);
+    assert.deepEqual((await ofAddresses(operations)).sort(), [`stop smtp_ip ${holder}`, `stop smtp_ip6 ${holder}`]);
+  });
+
+  await scenario("a holder that returns to the cluster takes nothing away", async (holder, other) => {
+    await faults.cause({ kind: "freeze", node: holder, isSilent: true });
+    await awaitHolders(lab, holder, other);
+    const { errors } = await underLoad(lab, { recipient }, async () => {
+      await faults.undoAll();
+      assert.equal(await awaitWhole(lab), other);
+    });
+    assert.deepEqual(errors, []);
+    assert.doesNotMatch(await sh(lab, holder, "journalctl -b -t smtp_grace"), /grace period/);
+  });
+
+  await scenario("a node that boots alone serves, and one that returns takes nothing away", async (holder, other) => {
+    const [first, second] = [holder, other].map((node): Fault => ({ kind: "power", node }));
+    await faults.cause(first!, second!);
+    await faults.undo(second!);
+    await awaitHolders(lab, other);
+    const { errors } = await underLoad(lab, { recipient }, async () => {
+      await faults.undoAll();
+      assert.equal(await awaitWhole(lab), other);
+    });
+    assert.deepEqual(errors, []);
+  });
+
+  await scenario("a broken agent lets the address start", async (holder, other) => {
+    const agents = "/usr/lib/ocf/lib/pulumi-pacemaker/smtp_agents.py";
+    await faults.cause(split());
+    await awaitGate(lab, other, "served");
+    await sh(lab, other, `cp -p ${agents} /root/agents; echo 'raise SystemExit(1)' >${agents}`);
+    try {
+      await sh(lab, other, "read pid _ </run/resource-agents/smtp_check.gatekeeper; kill -KILL $pid");
+      await faults.cause({ kind: "power", node: holder });
+      await awaitHolders(lab, other);
+      assert.match(await banner(lab), new RegExp(other));
+    } finally {
+      await sh(lab, other, `cp -p /root/agents ${agents}`);
+    }
+  });
+
+  await scenario("turning it off and on restarts nothing", () =>
+    assertUnnoticed(async () => {
+      const properties = { "stonith-enabled": false };
+      project.writeProgram(relayProgram({ hasIpv6: true, inputs: { waitForQuorum: true }, properties }));
+      succeeded(await project.up());
+      for (const { name } of lab.nodes)
+        await eventually(`the end of the gatekeeper on ${name}`, () =>
+          sh(lab, name, "test ! -e /run/resource-agents/smtp_check.gatekeeper"),
+        );
+      project.writeProgram(relayProgram({ hasIpv6: true, properties }));
+      succeeded(await project.up());
+    }),
+  );
+});
