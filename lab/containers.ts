@@ -70,14 +70,21 @@ export async function boot(lab: string, node: NodePlan): Promise<void> {
     "--timezone=off",
     "--link-journal=no",
     "--console=read-only",
+    // It would try to change the settings of the host's kernel too.
+    "systemd.mask=systemd-sysctl.service",
   ]);
   const console = openSync(paths.console, "a", 0o600);
   const [program, ...args] = argv;
   const child = spawn(program ?? "", args, {
     detached: true,
     stdio: ["ignore", console, console],
-    // systemd 256 and later boot in the unified hierarchy only; the machine's may be hybrid.
-    env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: "1" },
+    env: {
+      PATH: "/usr/sbin:/usr/bin:/sbin:/bin",
+      // systemd 256 and later boot in the unified hierarchy only; the machine's may be hybrid.
+      SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: "1",
+      // A node may write below /proc/sys/net, which belongs to its own network namespace.
+      SYSTEMD_NSPAWN_API_VFS_WRITABLE: "network",
+    },
   });
   await once(child, "spawn");
   child.unref();

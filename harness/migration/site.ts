@@ -74,8 +74,6 @@ export async function deferMail(lab: Lab, machine: string): Promise<string[]> {
 /** Gives the machine the floating address in place of its own, as a single server has it. */
 export async function useOnlyFloatingAddress(lab: Lab, machine: string): Promise<void> {
   const ip = lab.floatingAddress;
-  // A container may not write below /proc/sys. This part belongs to its own network namespace.
-  await sh(lab, machine, "mount --bind /proc/sys/net /proc/sys/net; mount -o remount,bind,rw /proc/sys/net");
   await sh(
     lab,
     machine,

@@ -94,27 +94,33 @@ test("a relay without quorum", async (t) => {
     }),
   );
 
-  await scenario("a holder without Pacemaker keeps the address while it is busy, and loses it when it hangs", async (holder, other) => {
-    await faults.cause({ kind: "deadPacemaker", node: holder });
-    await awaitGate(lab, other, "served");
-    await sh(lab, holder, occupy);
-    // This is twice the time that a holder without a gatekeeper would get.
-    await assert.rejects(banner(lab, 14));
-    assert.deepEqual([await gateOf(lab, other), await holders(lab)], ["served", [holder]]);
-    await sh(lab, holder, "kill $(cat /run/occupier)");
+  await scenario(
+    "a holder without Pacemaker keeps the address while it is busy, and loses it when it hangs",
+    async (holder, other) => {
+      await faults.cause({ kind: "deadPacemaker", node: holder });
+      await awaitGate(lab, other, "served");
+      await sh(lab, holder, occupy);
+      // This is twice the time that a holder without a gatekeeper would get.
+      await assert.rejects(banner(lab, 14));
+      assert.deepEqual([await gateOf(lab, other), await holders(lab)], ["served", [holder]]);
+      await sh(lab, holder, "kill $(cat /run/occupier)");
 
-    await faults.cause({ kind: "stall", node: holder, service: "postfix" });
-    await awaitHolders(lab, holder, other);
-    assert.match(await banner(lab), new RegExp(other));
-  });
+      await faults.cause({ kind: "stall", node: holder, service: "postfix" });
+      await awaitHolders(lab, holder, other);
+      assert.match(await banner(lab), new RegExp(other));
+    },
+  );
 
-  await scenario("a frozen holder that answers ARP does not keep clients out, and takes nothing back", async (holder, other) => {
-    await faults.cause({ kind: "freeze", node: holder, isSilent: false });
-    await awaitHolders(lab, holder, other);
-    assert.match(await banner(lab), new RegExp(other));
-    await faults.undoAll();
-    assert.equal(await awaitWhole(lab), other);
-  });
+  await scenario(
+    "a frozen holder that answers ARP does not keep clients out, and takes nothing back",
+    async (holder, other) => {
+      await faults.cause({ kind: "freeze", node: holder, isSilent: false });
+      await awaitHolders(lab, holder, other);
+      assert.match(await banner(lab), new RegExp(other));
+      await faults.undoAll();
+      assert.equal(await awaitWhole(lab), other);
+    },
+  );
 
   await scenario("nothing moves while the switch is away", async (holder, other) => {
     const operations = await Operations.watch(lab);

@@ -4,7 +4,7 @@ IPaddr2 fails if another machine answers for the address, also one that takes no
 node. Its option nodad would avoid that, but a change of an option restarts the address.
 """
 
-import contextlib
+import syslog
 import time
 from pathlib import Path
 from typing import Dict
@@ -38,8 +38,10 @@ def suspend_detection(interfaces: Dict[str, str]) -> None:
                 file.write_text(value)
 
     if interfaces and original:
-        with contextlib.suppress(OSError):
+        try:
             background.spawn(suspend, restore_later)
+        except OSError:
+            syslog.syslog(syslog.LOG_WARNING, "accept_dad cannot be set, so the start of an IPv6 address may fail")
 
 
 def are_held(interfaces: Dict[str, str]) -> bool:

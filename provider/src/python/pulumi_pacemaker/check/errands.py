@@ -7,6 +7,7 @@ from typing import Any, Callable, List, Optional
 from pulumi_pacemaker.base.bounded import Step
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.check.probe import probe
+from pulumi_pacemaker.decision.gate import SERVED
 from pulumi_pacemaker.decision.grades import serves_nobody
 from pulumi_pacemaker.intake.visit import Request
 from pulumi_pacemaker.pacemaker import cluster
@@ -55,8 +56,8 @@ def exchange_with_pacemaker(attribute: str, node: str, value: str, address: str)
     The DC learns of the attribute and of the end of the gate's start through the CIB, and so in this order.
     """
 
-    def published() -> str:
-        pair = status.find(f"node_attributes/node[@name='{node}']/attribute[@name='{attribute}']")
+    def published(owner: str = node) -> str:
+        pair = status.find(f"node_attributes/node[@name='{owner}']/attribute[@name='{attribute}']")
         return "" if pair is None else pair.get("value", "")
 
     status = cluster.read_status()
@@ -73,4 +74,6 @@ def exchange_with_pacemaker(attribute: str, node: str, value: str, address: str)
         if "true" not in (one.get("pending"), one.get("unclean"))
     }
     others = cluster.nodes_of(cluster.elements_of(status, address)) & present - {node}
+    # A node that gives way to a machine outside of this partition hands nothing over.
+    others = {one for one in others if published(one) != SERVED}
     return [published(), sum(one.get("name") not in present for one in members), bool(others)]
