@@ -15,13 +15,15 @@ const switchAwayMs = 30_000;
 const splitMs = 60_000;
 /** The nodes find each other undisturbed for this long, which is more than keepalived waits for a master. */
 const reunionMs = 5000;
+/** A longer wait for a reply is an error. Each round waits this long for a session that hangs. */
+const patienceSeconds = 10;
 
 /**
  * Counts what the clients see from the start of the work, which ends a fault, until the nodes are whole again. It throws
  * unless mail is accepted then, so that clients which do not run cannot be taken for clients without errors.
  */
 async function untilWhole(side: Side, day: LoadedDay, work: (load: Load) => Promise<void>): Promise<TwoNodeMeasured> {
-  const load = startLoad(side.lab, { recipient });
+  const load = startLoad(side.lab, { recipient, patienceSeconds });
   try {
     await work(load);
     await sleep(reunionMs);
