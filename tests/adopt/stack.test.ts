@@ -8,7 +8,7 @@ import { adoptCib, mapDeclarations } from "../../provider/src/adopt";
 import { selectObjects, findUnknownIds } from "../../provider/src/adopt/select";
 import { buildStatements } from "../../provider/src/adopt/statements";
 import { parseCib } from "../../provider/src/model/cib";
-import { desiredRequirementConstraints } from "../../provider/src/model/hotStandby";
+import { desiredRequirementConstraints, desiredStandbyConstraints } from "../../provider/src/model/hotStandby";
 import { desiredNetworkConstraints } from "../../provider/src/model/networkMembers";
 import { drainInputs } from "../../provider/src/model/stackAgents";
 import { planPrimitive } from "../../provider/src/plan/primitive";
@@ -138,6 +138,35 @@ function withoutWait({ resources, constraints }: typeof cold) {
     marks: `<cluster_property_set id="pulumi-cluster-marks"><nvpair id="pulumi-no-wait-smtp_ip" name="load-threshold" value="10000%"/></cluster_property_set>`,
   };
 }
+
+/** Gives a hot standby with a health check what `waitForQuorum: false` adds. */
+function withoutQuorum({ resources, constraints }: typeof cold, members = ["smtp_ip"]) {
+  const level = `<instance_attributes id="l"><nvpair id="l-1" name="OCF_CHECK_LEVEL" value="2"/></instance_attributes>`;
+  const set = (name: string, ids: string[], more = "") =>
+    `<resource_set id="set-${name}"${more}>${ids.map((id) => `<resource_ref id="${id}"/>`).join("")}</resource_set>`;
+  const is = (value: string) =>
+    `<expression id="${value}" attribute="smtp_check_gate" operation="eq" value="${value}"/>`;
+  return {
+    resources:
+      resources.replace(/(<op id="smtp_check-m"[^>]*)\/>/, `$1>${level}</op>`) +
+      agent("gate", "60s", { check: "smtp_check" }, "60s", { critical: "false", "resource-stickiness": "0" }),
+    constraints: `${constraints}
+      <rsc_colocation id="colocation-smtp_gate" rsc="smtp_gate" with-rsc="smtp_ip" score="INFINITY"/>
+      <rsc_order id="order-smtp_gate" kind="Optional" symmetrical="false">${set("check", ["smtp_check-clone"])}
+        ${set("gate", ["smtp_gate"])}${set("members", members, ' sequential="false"')}</rsc_order>
+      <rsc_location id="location-smtp_gate-closed" rsc="smtp_ip">
+        <rule id="r1" score="-INFINITY" boolean-op="or">${is("served")}${is("cut-off")}</rule></rsc_location>
+      <rsc_location id="location-smtp_gate-taken" rsc="smtp_ip"><rule id="r2" score="100000">${is("taken")}</rule></rsc_location>`,
+  };
+}
+
+const secondHotAddress = {
+  resources: address("second", "192.0.2.26"),
+  constraints: desiredStandbyConstraints(["smtp_ip", "second"], "smtp_service-clone")
+    .slice(2)
+    .map(({ name, id, attributes }) => renderXml({ name, attributes: { id, ...attributes }, children: [] }))
+    .join(""),
+};
 
 const preference = (withResource: string, score = 999999) => ({
   resources: "",
@@ -326,6 +355,24 @@ const cases: Record<
       waitForFencing: false,
     },
   },
+  "a hot standby without quorum": {
+    ...withoutQuorum(joined(check(), hot, preference("smtp_ip"), grace("smtp_ip"))),
+    args: { standby: "hot", healthCheck: { network: true }, gracePeriod: "10s", waitForQuorum: false },
+  },
+  "a hot standby without quorum, with a second address": {
+    ...withoutQuorum(joined(check(), hot, secondHotAddress, preference("smtp_ip")), ["smtp_ip", "second"]),
+    args: {
+      standby: "hot",
+      healthCheck: { network: true },
+      members: [{ id: "second", place: "before" }],
+      waitForQuorum: false,
+    },
+  },
+  "with a gate that lacks a constraint": {
+    ...withoutQuorum(joined(check(), hot, preference("smtp_ip"))),
+    constraints: joined(check(), hot, preference("smtp_ip")).constraints,
+    args: undefined,
+  },
   "with a gracePeriod that lacks its constraints": {
     ...joined(cold, { ...grace("smtp_service"), constraints: "" }),
     args: {},
@@ -427,6 +474,22 @@ for (const [what, { resources, constraints, marks = "", args }] of Object.entrie
       assert.deepEqual(normalize(Object.fromEntries(given)), normalize({ ...inputs, resourceId: id }));
     }
   });
+
+test("neither a gate nor its marks are declared beside their stack", () => {
+  const { resources, constraints } = withoutQuorum(joined(check(), hot, preference("smtp_ip")));
+  const properties = `<cluster_property_set id="pulumi-cluster-marks">
+    <nvpair id="pulumi-no-quorum-smtp_gate" name="no-quorum-policy" value="ignore"/></cluster_property_set>`;
+  const defaults = `<rsc_defaults><meta_attributes id="pulumi-keep-one-smtp_gate" score="-INFINITY">
+    <nvpair id="pulumi-keep-one-smtp_gate-multiple-active" name="multiple-active" value="stop_unexpected"/>
+    </meta_attributes></rsc_defaults>`;
+  const text = cibWith(resources, { constraints, tags: defaults }).replace(
+    /<crm_config>[^]*<\/crm_config>/,
+    `<crm_config>${properties}</crm_config>`,
+  );
+  const { sections, undeclared } = adoptCib(parseCib(text), new Map());
+  const statements = buildStatements(sections.flatMap(({ declarations }) => declarations));
+  assert.deepEqual([statements.map(({ className }) => className), undeclared], [["SmtpStack"], []]);
+});
 
 test("the agents of 0.3.0 are recognized, and their adoption updates their operations", () => {
   const { resources, constraints } = joined(cold, check(), preference("smtp_service"), grace("smtp_service"), drain);

@@ -9,7 +9,7 @@ import {
   healthCheckDefaults,
   healthCheckPreference,
 } from "../model/healthCheck";
-import { healthCheckOperations, testsAtLevel } from "../model/healthCheckOperations";
+import { healthCheckOperations, keepsGateAtLevel, testsAtLevel } from "../model/healthCheckOperations";
 import type { Lookup } from "../model/lookup";
 import { hotStandbyCloneId } from "../model/hotStandby";
 import { findAgentObjects } from "./agentObjects";
@@ -22,6 +22,8 @@ export interface AdoptedHealthCheck {
   readonly inputs: Inputs;
   /** The stack's `listeningPorts`, from the check's meta attributes. Undefined if these name no ports. */
   readonly ports: readonly number[] | undefined;
+  /** Whether its monitor has the level of a stack with `waitForQuorum: false`. */
+  readonly hasGate: boolean;
   /** The declarations that the input replaces: the check's primitive, its clone and its constraints. */
   readonly parts: readonly Declaration[];
 }
@@ -64,6 +66,7 @@ export function asHealthCheck(
   const [monitor] = [operations.monitor].flat();
   const interval = monitor?.interval ?? "";
   const tests = testsAtLevel(monitor?.OCF_CHECK_LEVEL ?? 0);
+  const hasGate = keepsGateAtLevel(monitor?.OCF_CHECK_LEVEL ?? 0);
   const settings = { ...tests, interval, timeout: `${timeout}s`, failures, port };
   if (!areValidSettings(settings)) return undefined;
   const { id: banId, rule, score } = healthCheckBanConstraint(check.id);
@@ -81,7 +84,7 @@ export function asHealthCheck(
         timeout,
         failures,
       },
-      operations: healthCheckOperations({ interval, timeout, failures, ...tests }),
+      operations: healthCheckOperations({ interval, timeout, failures, ...tests, hasGate }),
       ...(ports && { meta: healthCheckMeta(ports) }),
     },
     [hotStandbyCloneId(check.id)]: { resource: check.id },
@@ -94,7 +97,7 @@ export function asHealthCheck(
   if (!parts) return undefined;
   const defaults: Inputs = { ...healthCheckDefaults, port: defaultCheckPort(ports ?? []) };
   const inputs = Object.entries(settings).filter(([name, value]) => value !== defaults[name]);
-  return { id: check.id, inputs: Object.fromEntries(inputs), ports, parts };
+  return { id: check.id, inputs: Object.fromEntries(inputs), ports, hasGate, parts };
 }
 
 function areValidSettings(settings: Inputs): boolean {

@@ -3,10 +3,12 @@ import { isDeepStrictEqual } from "node:util";
 import { isMarkedAddress } from "../marks/earlyTakeover";
 import type { Cib, Primitive } from "../model/cib";
 import { quorumOnly } from "../model/earlyTakeover";
+import { gateConstraintIds } from "../model/gate";
 import { indexById } from "../model/lookup";
 import {
   desiredRequirementConstraints,
   desiredStandbyConstraints,
+  findHotStandby,
   findRequiredServices,
   isInHotStandbyClone,
   hotStandbyCloneId,
@@ -50,7 +52,8 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjec
     const service = cib.primitives.get(content);
     const address = cib.primitives.get(`${name}_ip`);
     if (name === undefined || !service || !address?.isAlone) return [];
-    const bindings = desiredStandbyConstraints([address.id], clone);
+    const further = findFurtherAddresses(cib, address.id, content);
+    const bindings = desiredStandbyConstraints([address.id, ...further], clone);
     const stackMeta = metaOfMember(cib, address, toTypedValues(withoutOperatorMeta(address).declarable));
     const serviceMeta = { ...hotStandbyMeta, ...(isMarkedAddress(cib, address.id) && quorumOnly) };
     const matchesSmtpStack =
@@ -78,9 +81,10 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjec
     });
     const moving = withNetworkMembers(cib, address.id);
     const networkMembers = moving.filter((id) => id !== address.id);
-    const members = [...moving, ...requires, content];
+    const members = [...moving, ...further, ...requires, content];
     const networkBindings = desiredNetworkConstraints({ members, requires, networkMembers });
-    if (!networkBindings.every(isInCib) || !moving.every((id) => cib.primitives.get(id)!.isAlone)) return [];
+    if (!networkBindings.every(isInCib) || ![...moving, ...further].every((id) => cib.primitives.get(id)!.isAlone))
+      return [];
     const constraints = [...bindings, ...networkBindings, ...desiredRequirementConstraints(requires, content)];
     const hotInputs = { meta: serviceMeta, addresses: [addressCandidate.inputs.ip], standby };
     return [
@@ -89,7 +93,9 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjec
         anchor: clone,
         declarations: [
           fitDeclaration(address.id, [withInputs(addressCandidate, { group, meta: stackMeta })]),
-          ...networkMembers.map((id) => convertPrimitive(cib, { ...cib.primitives.get(id)!, group }, agentActions)),
+          ...[...networkMembers, ...further].map((id) =>
+            convertPrimitive(cib, { ...cib.primitives.get(id)!, group }, agentActions),
+          ),
           ...required,
           fitDeclaration(content, [withInputs(serviceCandidate, { group, ...hotInputs })]),
           fitDeclaration(group, [
@@ -103,6 +109,12 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjec
       },
     ];
   });
+}
+
+/** Only the order of a gate tells which of the other addresses that follow the service are members of its stack. */
+function findFurtherAddresses(cib: Cib, address: string, service: string): string[] {
+  const ordered = cib.references.find(({ id }) => id === gateConstraintIds(service).order)?.resources ?? [];
+  return (findHotStandby(cib, service)?.addresses ?? []).filter((id) => id !== address && ordered.includes(id));
 }
 
 type Candidate = NonNullable<ReturnType<typeof asAddressOrService>>;

@@ -16,6 +16,8 @@ import { fitDeclaration } from "./fit";
 import { describeOperatorSettings } from "./parts";
 import { toTypedValue, toTypedValues } from "../model/typedValues";
 import { omit } from "./spelling";
+import { gateDefaultsPrefix } from "../marks/gate";
+import { gateMetaDefault } from "../model/gate";
 import { isOutdatedAttribute } from "../marks/outdated";
 import { isHealthCheck } from "../model/healthCheck";
 import { isUnfencedAttribute } from "../marks/unfenced";
@@ -100,8 +102,11 @@ export function defaultsDeclarations(cib: Cib): ConvertedObject[] {
       if (name !== "meta_attributes")
         return [{ id, why: `is a <${name}> element, which no resource type can declare` }];
       const set = findDefaultsSet(cib, of, id)!;
+      const isMark = id.startsWith(gateDefaultsPrefix);
+      const values = isMark ? omit(set.values, gateMetaDefault[0]) : set.values;
+      if (isMark && Object.keys(values).length === 0) return [];
       const inputs = {
-        values: toTypedValues(set.values),
+        values: toTypedValues(values),
         rule: readDefaultsRule(set),
         score: score === undefined ? undefined : toTypedValue(score),
       };

@@ -7,6 +7,7 @@ import { networkMembersIn, stackAgentId } from "../model/stackAgents";
 import { hotStandbyMeta } from "../postfix/hotStandby";
 import { defaultMonitorInterval } from "../resources/commonSchema";
 import { withInputs, type Declaration, type Inputs } from "./declaration";
+import { findGateObjects } from "./gate";
 import { asHealthCheck, checkedServiceId, isHealthCheckDeclaration, type AdoptedHealthCheck } from "./healthCheck";
 import { toRequiresEntry, trailingServices } from "./requiredServices";
 import { asStackAgents, type AdoptedAgents } from "./stackAgents";
@@ -104,15 +105,16 @@ function findStackCandidates(declarations: readonly Declaration[]): (Pick<
     if (!network) return [];
     const [checkPrimitive] = checksByService([service.id]);
     const isHot = group.inputs.standby === "hot";
-    const check = checkPrimitive && asHealthCheck(checkPrimitive, address, isHot, lookUpById);
+    const found = checkPrimitive && asHealthCheck(checkPrimitive, address, isHot, lookUpById);
     const required = trailingServices(members.slice(network.length, members.indexOf(service)));
     const ownIds = [address, service, ...required].map(({ id }) => id);
     const furtherMembers = (group.inputs.members as string[]).filter((id) => !ownIds.includes(id));
     const waitForFencing = address.inputs.waitForFencing !== false;
-    const agents = asStackAgents(
-      { address: address.id, service: service.id, isHot, furtherMembers, network, waitForFencing },
-      lookUpById,
-    );
+    const owner = { address: address.id, service: service.id, isHot, furtherMembers, network, waitForFencing };
+    const agents = asStackAgents(owner, lookUpById);
+    // A check that keeps a gate cannot be declared without it.
+    const gate = found?.hasGate ? findGateObjects(owner, found.id, lookUpById) : [];
+    const check = found && gate && { ...found, parts: [...found.parts, ...gate] };
     return [{ address, service, group, required, check, agents, network }];
   });
 }
@@ -237,6 +239,7 @@ function toSmtpStackInputs(
       members: extraMembers.length > 0 ? extraMembers : undefined,
       healthCheck: check?.inputs,
       waitForFencing,
+      waitForQuorum: check?.hasGate ? false : undefined,
     }).filter(([, value]) => value !== undefined),
   );
 }
