@@ -7,6 +7,8 @@ import { effectiveConfiguration } from "../everyType/snapshot";
 import {
   banner,
   cib,
+  cibText,
+  configuration,
   epoch,
   freshLab,
   freshMachines,
@@ -151,7 +153,7 @@ async function assertUnnoticed(lab: Lab, upgrade: () => Promise<void>) {
       lab,
       "cd /usr/lib/ocf; ls -A lib/pulumi-pacemaker; grep -l smtp_agents.py resource.d/pulumi-pacemaker/* | wc -l",
     ),
-    everywhere(lab, "smtp_agents.grace.sh\nsmtp_agents.py\n4\n"),
+    everywhere(lab, "smtp_agents.grace.sh\nsmtp_agents.py\n5\n"),
   );
 }
 
@@ -267,6 +269,42 @@ async function upgradeMarks(t: TestContext, recording: Recording) {
   });
 }
 
+/** For a hot standby with `waitForFencing: false` and `verifySync: false`. */
+async function upgradeInputMarks(t: TestContext, recording: Recording) {
+  const lab = await freshLabForChecks(t, recording.cluster.suite);
+  await restoreCluster(t, lab, recording);
+  await waitForResults(lab, everywhere(lab, "passed"));
+  const project = await importStack(t, lab, recording);
+  // The state was recorded on other machines, and a delete is refused there until a refresh.
+  succeeded(await project.refresh());
+  const marks = async () => new Set((await cibText(lab)).match(/pulumi-(no-wait|may-differ)/g));
+  const assertAdoptable = async () => {
+    const { stdout, stderr } = await ours(lab, ["adopt"]);
+    assert.match(stdout, /new pacemaker\.SmtpStack\([^]*waitForFencing: false/, stdout + stderr);
+  };
+
+  await t.test("adopt recognizes the released mark", assertAdoptable);
+
+  await t.test("a plain up replaces the agents, keeps the marks, and restarts nothing", async () => {
+    const before = await activity(lab, recording);
+    const operations = await Operations.watch(lab);
+    await assertUnnoticed(lab, async () => {
+      assert.ok(succeeded(await project.up()).steps.includes("update smtp-smtp_agents"));
+    });
+    assert.deepEqual(await operations.words(), []);
+    assert.deepEqual((await activity(lab, recording)).processes, before.processes);
+    assert.equal((await marks()).size, 2);
+    await assertAdoptable();
+  });
+
+  await t.test("after that, preview, up and refresh change nothing", () => assertNothingChanges(project, recording));
+
+  await t.test("destroy leaves no mark", async () => {
+    await assertDestroysEverything(project, recording);
+    assert.doesNotMatch(await configuration(lab), /pulumi-/);
+  });
+}
+
 /** For a program that was deployed on an existing cluster. */
 async function upgrade(t: TestContext, recording: Recording, configurationBefore: string) {
   const lab = await freshLab(t, recording.cluster.suite);
@@ -365,6 +403,7 @@ for (const recording of recordings.map(readRecording)) {
     test(`an upgrade from ${name} takes over the running cluster (${suite})`, (t) => {
       if (configurationBefore === undefined) return upgradeFormedCluster(t, recording);
       if (recording.configuration.includes("pulumi-outdated-")) return upgradeMarks(t, recording);
+      if (recording.program.includes("waitForFencing:")) return upgradeInputMarks(t, recording);
       if (recording.program.includes("autoDrain:")) return upgradeAgents(t, recording);
       if (recording.program.includes("requires:")) return upgradeRequires(t, recording);
       return upgrade(t, recording, configurationBefore);
