@@ -14,6 +14,15 @@ const cases: [object, RegExp][] = [
   [{ waitForFencing: "no" }, /waitForFencing must be true or false/],
   [{ waitForFencing: false, spool: { replicate: "/dev/vdb" } }, /a stack with a spool must wait for the fencing/],
   [{ waitForFencing: false, healthCheck: {} }, /needs "healthCheck: { network: true }"/],
+  [{ waitForQuorum: "no" }, /waitForQuorum must be true or false/],
+  [{ waitForQuorum: Promise.resolve(false) }, /waitForQuorum .* cannot be an Output/],
+  [{ waitForQuorum: false, spool: { replicate: "/dev/vdb" } }, /a stack with a spool needs quorum and fencing/],
+  [{ waitForQuorum: false, healthCheck: { network: true } }, /needs 'standby: "hot"'/],
+  [{ waitForQuorum: false, standby: "hot", healthCheck: {} }, /and "healthCheck: { network: true }"/],
+  [
+    { waitForQuorum: false, standby: "hot", healthCheck: { network: true }, waitForFencing: true },
+    /turns fencing off, so remove waitForFencing/,
+  ],
   [{ autoDrain: "yes" }, /autoDrain must be true or false/],
   [{ autoDrain: Promise.resolve(true) }, /cannot be an Output/],
   [

@@ -83,6 +83,7 @@ describe("docs/internals/architecture.md", () => {
     const others = ["asResourceDeletion", "formatCommand", "summarizeCommand", "withSecrets"];
     // The commands for marks have no recording of older versions, and tests/pcs/README.md says so.
     others.push("writeClusterMarks", "removeClusterMarks", "writeMarkedProperty", "removeMarkedProperty");
+    others.push("writeMarkedDefault", "removeMarkedDefault");
     others.push("writeNodeMark", "removeNodeMark", "writeTransientNodeMark", "removeTransientNodeMark");
     const missing = builders.filter(
       ([name, value]) => typeof value === "function" && !used.has(name) && !others.includes(name),

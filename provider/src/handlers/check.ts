@@ -13,6 +13,7 @@ import { asInputs, changeKey, sessionIfKnown, type HandlerContext } from "../lif
 import { findEarlyAddressRefusal } from "../lifecycle/floatingAddress";
 import { pickKeptField } from "../lifecycle/keptResources";
 import { jumpHostRefusal } from "../lifecycle/jumpHosts";
+import { findDeclaredGateRefusal, preflightGateChange } from "./gate";
 import { withEarlierChanges } from "./lateRefusal";
 import { runPreflight, runReview } from "./preflight";
 import { markChecked } from "../lifecycle/renames";
@@ -58,6 +59,8 @@ export async function check(
   if (session) await recordResource(context, session, news, inputs, previous);
   const conflict = await findProgramConflict(type, info.displayName, { deployment, session, inputs, previous });
   if (conflict) return refused(conflict);
+  const gateRefusal = findDeclaredGateRefusal(context, session, news);
+  if (gateRefusal) return refused(gateRefusal);
   const addressRefusal = await findEarlyAddressRefusal(session, type, inputs, previous);
   if (addressRefusal) return refused(addressRefusal);
 
@@ -70,7 +73,7 @@ export async function check(
 
   const needsPreflight = !holdsUnknown(inputs) && touchesCluster(changedInputs(type, previous, inputs));
   if (isUnchanged || !session || !needsPreflight) return result([]);
-  const refusal = await runPreflight(session, type, inputs, previous);
+  const refusal = await runPreflight(session, type, inputs, previous, () => preflightGateChange(context, session));
   if (refusal) return refused(refusal);
   expectChange(session, changeKey(type, inputs));
   return result([]);

@@ -1,5 +1,6 @@
 /** Pulumi's `delete`, which is also the first half of a replacement. */
 import type { Inputs, Properties } from "../manifest/inputs";
+import { removeGateMarks } from "../operations/gate";
 import { withdrawNodeSetup } from "../operations/nodeSetup";
 import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
 import { beforeChange } from "./apply";
@@ -12,6 +13,7 @@ import { isRenamed } from "../lifecycle/renames";
 import { successorOf } from "../lifecycle/replacements";
 import { objectKey } from "../lifecycle/resourceType";
 import { isForgotten, withAccessAdvice } from "../lifecycle/unreachable";
+import { assertGateMayGo } from "./gate";
 import { presentSession } from "./presentSession";
 import type { ClusterSession } from "../session/clusterSession";
 import { assertStoredCluster } from "./storedCluster";
@@ -34,7 +36,7 @@ async function deleteObject(context: HandlerContext, session: ClusterSession, st
     await assertStoredCluster(session, type, state);
     if (await staysWithOwner(session, type, state)) return;
     const next = successorOf(session, state);
-    if (next) await assertMayReplace(session, type, state);
+    await (next ? assertMayReplace(session, type, state) : assertGateMayGo(context, session));
     await enforceMaxDisruption(
       session,
       type,
@@ -50,6 +52,7 @@ async function deleteObject(context: HandlerContext, session: ClusterSession, st
       () => session.pulumi.keepAliveDuring(() => type.delete({ session, state, urn, isRollback: false })),
       isPartialError,
     );
+    if (type.traits.waitsForConstraints && !next) await removeGateMarks(session, id);
     if (type.traits.setsUpNodes && next?.resourceId !== id) await withdrawNodeSetup(session, setupKey(type, state));
     // A replacement with the same id may find its object in place, and then keeps the mark.
     await (next?.resourceId === id ? renameMarks : releaseMarks)(session, type, state);

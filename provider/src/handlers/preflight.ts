@@ -19,12 +19,14 @@ import { assertTextsSurvive } from "./cibText";
  * Returns the reason why the cluster does not allow the change. If no node answers, it warns and returns undefined.
  *
  * @param stored the stored inputs. They are empty for a new resource, and in the second check of a replaced one.
+ * @param checkProgram a further check, which comes first
  */
 export function runPreflight(
   session: ClusterSession,
   type: ResourceType,
   inputs: Inputs,
   stored: Properties,
+  checkProgram?: () => Promise<void>,
 ): Promise<PacemakerError | undefined> {
   const hasStoredInputs = Object.keys(stored).length > 0;
   const olds = hasStoredInputs ? stored : predecessorOf(session, inputs);
@@ -32,6 +34,7 @@ export function runPreflight(
   const refusal = findPreflightError(
     session,
     async () => {
+      await checkProgram?.();
       await assertTextsSurvive(session, type, inputs);
       await assertAddressMayFloat(session, type, inputs);
       const request = { session, inputs, previous };

@@ -7,7 +7,7 @@ import type { Declaration, Inventory, Manifest } from "./manifest";
 
 /** The part of the manifest that one resource carries. Sending all of it with each resource would be too slow. */
 export interface ManifestExcerpt extends Partial<
-  Pick<Manifest, "exclusiveValues" | "constraints" | "limits" | "groups" | "hasFencingDevice">
+  Pick<Manifest, "exclusiveValues" | "constraints" | "limits" | "groups" | "hasFencingDevice" | "outline">
 > {
   /** Ids that the program declares, although Pulumi may not have checked them yet. */
   readonly declaredIds?: readonly string[];
@@ -74,6 +74,7 @@ export function excerptFor(
     : [...new Set([...constrains, ...contents])].filter((id) => types.has(id));
   return {
     limits,
+    outline: manifest.outline,
     ...(traits.exclusiveInput && { exclusiveValues }),
     ...(traits.waitsForConstraints && hasConstraints && { constraints }),
     ...(declaredIds.length > 0 && { declaredIds }),

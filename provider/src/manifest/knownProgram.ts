@@ -2,6 +2,7 @@
 import type { ManifestExcerpt } from "./codec";
 import type { Inputs } from "./inputs";
 import { describeResource, type Inventory, type Manifest } from "./manifest";
+import type { Outline, ProgramOutline } from "./outline";
 import type { TypeDescription } from "./typeFacts";
 
 /** A resource whose inputs Pulumi has passed to `check`. */
@@ -23,6 +24,7 @@ export class KnownProgram {
   private longestOutageMs?: number;
   private hasPartialManifest = false;
   private hasFencingDevice = false;
+  private declaredOutline: ProgramOutline = { resources: [], hasPrimitives: false, isComplete: false };
 
   /** The ids that are known to be in the program: those that were checked, and those that a checked resource names. */
   private readonly declaredIds = new Set<string>();
@@ -31,6 +33,8 @@ export class KnownProgram {
 
   /** By type and id: the checked resources. */
   private readonly resources = new Map<string, DeclaredResource>();
+  /** By kind and id: the outlines of the checked resources, in which no input is an Output. */
+  private readonly outlines = new Map<string, Outline>();
   /** By checked member: its declared group. */
   private readonly memberships = new Map<string, string>();
   /** By checked group: its members. */
@@ -66,6 +70,7 @@ export class KnownProgram {
     this.ignoredFindings = excerpt.ignoredFindings ?? this.ignoredFindings;
     this.hasPartialManifest ||= excerpt.isPartial === true;
     this.hasFencingDevice ||= excerpt.hasFencingDevice === true;
+    this.declaredOutline = excerpt.outline ?? this.declaredOutline;
     for (const id of excerpt.declaredIds ?? []) this.declaredIds.add(id);
     if (inventory) this.inventory = { ...inventory, all: inventory.all ?? this.inventory?.all };
   }
@@ -73,7 +78,8 @@ export class KnownProgram {
   /** Records the inputs of a checked resource. */
   add(type: TypeDescription, inputs: Inputs): void {
     const id = inputs.resourceId;
-    const { group, contents } = describeResource(type, inputs);
+    const { group, contents, outline } = describeResource(type, inputs);
+    if (outline) this.outlines.set(`${outline.kind} ${id}`, outline);
     this.declaredIds.add(id);
     this.resources.set(`${type.name} ${id}`, { type, inputs });
     if (type.cloneRefusal) this.cloneRefusals.set(id, type.cloneRefusal(inputs));
@@ -89,6 +95,17 @@ export class KnownProgram {
 
   declaresFencingDevice(): boolean {
     return this.hasFencingDevice;
+  }
+
+  /** Returns the outline from the manifest, completed by the resources that Pulumi has checked. */
+  outline(): ProgramOutline {
+    const { resources, hasPrimitives, isComplete } = this.declaredOutline;
+    const checked = [...this.outlines.values()];
+    return {
+      resources: [...resources.filter(({ kind, id }) => !this.outlines.has(`${kind} ${id}`)), ...checked],
+      hasPrimitives: hasPrimitives || checked.some(({ kind }) => kind === "primitive"),
+      isComplete,
+    };
   }
 
   /** Records that the program declares the id, without the resource's inputs. */

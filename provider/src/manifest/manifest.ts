@@ -2,6 +2,7 @@
  * The manifest describes a whole program to handlers, which Pulumi calls for one resource at a time. `buildManifest` is
  * the only builder. The classes in sdk/, the plugin and the dry run each feed it with their declarations.
  */
+import { outlineProgram, outlineResource, type Outline, type ProgramOutline } from "./outline";
 import type { TraitInputs, Traits } from "./traits";
 
 /** One resource of the program, reduced to what others need to know. It lists only ids that are known already. */
@@ -18,6 +19,7 @@ export interface Declaration {
   readonly references: readonly string[];
   readonly exclusiveValue: string | undefined;
   readonly maxDisruption: string | undefined;
+  readonly outline?: Outline | undefined;
   /** Whether it has the `protect` option. */
   readonly isProtected?: boolean;
   /** Whether Pulumi never deletes it: it has `retainOnDelete`, or is only looked up. */
@@ -48,6 +50,7 @@ export interface Manifest {
   readonly groups: readonly string[] | undefined;
   /** Whether the program has a fencing device. The cluster of a device is not known before its Cluster exists. */
   readonly hasFencingDevice: boolean;
+  readonly outline: ProgramOutline;
   /** By group or clone: the resources in it, in order. */
   readonly contents: ReadonlyMap<string, readonly string[]>;
 }
@@ -66,10 +69,11 @@ export function describeResource(
   const constrains = [...new Set(idsOf(traits.constrains))];
   const tags = [...new Set(idsOf(traits.tags))];
   const required = idsOf(traits.requires);
+  const id = asText(inputs.resourceId);
   return {
     type: name,
     traits,
-    id: asText(inputs.resourceId),
+    id,
     group: asText(inputs.group),
     contents,
     constrains,
@@ -78,6 +82,7 @@ export function describeResource(
     exclusiveValue: asText(traits.exclusiveInput && inputs[traits.exclusiveInput]),
     // The limit of a file resource applies only to its own rollout, and its id may equal that of a CIB object.
     maxDisruption: traits.managesFiles ? undefined : asText(inputs.maxDisruption),
+    outline: id === undefined ? undefined : outlineResource(traits, inputs, id, { contents, constrains }),
   };
 }
 
@@ -114,6 +119,7 @@ export function buildManifest(local: readonly Declaration[], all: readonly Decla
     },
     groups: groups.every(hasId) ? groups.map(({ id }) => id) : undefined,
     hasFencingDevice: all.some(({ traits }) => traits.fences),
+    outline: outlineProgram(local, all),
     contents: new Map(inCib.filter(({ contents }) => contents.length > 0).map(({ id, contents }) => [id, contents])),
   };
 }

@@ -297,8 +297,9 @@ export function writeMarkedDefault(id: string, name: string, value: string): Pcs
   );
 }
 
-export function removeMarkedDefault(id: string): PcsCommand {
-  return deleteByXPath(`//rsc_defaults/*[@id="${id}"]`);
+/** The set stays if an operator has added a value. `pcs resource defaults update` does that if there is no other set. */
+export function removeMarkedDefault(id: string, name: string): PcsCommand {
+  return deleteByXPath(removalXPath(`//rsc_defaults/*[@id="${id}"]`, anyOf("name", [name])));
 }
 
 /** Sets a mark of a node, in the set that pcs and crm_attribute use too. */

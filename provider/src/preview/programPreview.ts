@@ -19,6 +19,7 @@ import { findViolations } from "./disruption/violations";
 import { reportMembersAfterPostfix } from "./afterPostfix";
 import { warnOfDrainLimits } from "./autoDrain";
 import { findUnsafeTakeover } from "./earlyTakeover";
+import { findUnsuitableGate } from "./gate";
 import { warnOfGraceLimits } from "./gracePeriod";
 import { reportAddressesInUse } from "./lintFindings";
 import { hasWork, shadowEffects, dryRunEffects, effectsForDisplay, dryRun } from "./dryRun";
@@ -120,7 +121,7 @@ async function previewIfComplete(deployment: Deployment): Promise<PacemakerError
   const simulated = checked.filter(({ type, inputs }) => !type.reviewChange && !holdsUnknown(inputs.connection));
   const clusters = await groupByCluster(deployment, simulated, ({ inputs }) => asInputs(inputs));
   for (const here of clusters) {
-    const unsafe = findUnsafeTakeover(here);
+    const unsafe = findUnsafeTakeover(here) ?? findUnsuitableGate(here);
     if (unsafe) return unsafe;
     // Resources with different connections to one cluster are simulated together, through the session of the last one.
     const session = sessionIfKnown(deployment, here.at(-1)!.inputs)!;

@@ -3,7 +3,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { haveCommonHost, type Connection } from "../common/connection";
 import { encodeManifest, excerptFor, type ResourceInfo } from "../manifest/codec";
 import { buildManifest, type Declaration, type Manifest } from "../manifest/manifest";
-import type { ConnectionArgs } from "./connection";
+import { outlineProgram, type ProgramOutline } from "../manifest/outline";
+import { connectionSource, type ConnectionArgs } from "./connection";
 import { lintSettings } from "./lintSettings";
 import { findSecretPaths } from "./secrets";
 import { withTimeoutFallback } from "../common/deferred";
@@ -26,6 +27,8 @@ interface ClusterRef {
 interface Entry {
   readonly declaration: Declaration;
   readonly cluster: ClusterRef;
+  /** The value that the program has passed as the connection. */
+  readonly source: object;
 }
 
 /** How long a resource waits for the hosts of the others. They never arrive if they depend on this resource. */
@@ -44,9 +47,9 @@ class ProgramRun {
   /** Adds a resource, and returns its hidden inputs. */
   declare(
     declaration: Declaration,
-    { name, token, connection, inputs, isMember, options = {} }: Registration,
+    { name, token, connection, inputs, isMember, outputConnection, options = {} }: Registration,
   ): Record<string, unknown> {
-    const entry = { declaration, cluster: this.clusterRef(connection) };
+    const entry = { declaration, cluster: this.clusterRef(connection), source: connectionSource(connection) };
     this.entries.push(entry);
     this.manifests.clear();
     // Pulumi does not check a resource that is only looked up.
@@ -59,11 +62,24 @@ class ProgramRun {
         await afterDeclarations();
         await this.waitForHosts(declaration);
         const manifest = this.manifestFor(entry.cluster.hosts);
-        return encodeManifest({ ...excerptFor(manifest, declaration, { isMember, withAllIds }), ...settings });
+        const excerpt = excerptFor(manifest, declaration, { isMember, withAllIds });
+        const outline = declaration.traits.isUnlisted && this.outlineOfCluster(entry, outputConnection());
+        return encodeManifest({ ...excerpt, ...(outline && { outline }), ...settings });
       }),
       __resource: this.resourceInfo(name, token, inputs, options, isChecked),
       ...(declaration.traits.container && { __kept: this.keptContents(declaration, options) }),
     };
+  }
+
+  /** The hosts of the resources that use a Cluster's output are known only after that Cluster has been changed. */
+  private outlineOfCluster({ cluster: { hosts } }: Entry, output: unknown): ProgramOutline {
+    const local = this.entries.filter(
+      ({ cluster, source }) => source === output || (hosts && cluster.hosts && haveCommonHost(cluster.hosts, hosts)),
+    );
+    return outlineProgram(
+      local.map(({ declaration }) => declaration),
+      this.entries.map(({ declaration }) => declaration),
+    );
   }
 
   /** Returns a promise, because an Output would make the resource depend on its parent. */
@@ -164,6 +180,8 @@ interface Registration {
   readonly inputs: object;
   /** Whether the resource has the `group` input. */
   readonly isMember: boolean;
+  /** Returns the resource's output `connection`, once its constructor has ended. */
+  readonly outputConnection: () => unknown;
   readonly options: pulumi.CustomResourceOptions | undefined;
 }
 

@@ -89,8 +89,17 @@ export function connectionInput(
 ): pulumi.Input<ConnectionArgs> {
   const connection = input ?? new pulumi.Config("pacemaker").getObject<ConnectionArgs>("connection");
   if (connection === undefined) throw missingConnectionError(resource);
-  return markSecrets(checkJumpHostLimit(connection, resource), connectionSecrets);
+  const marked = markSecrets(checkJumpHostLimit(connection, resource), connectionSecrets);
+  return pulumi.Output.isInstance(marked)
+    ? Object.assign(marked, { [sourceKey]: connectionSource(connection) })
+    : marked;
 }
+
+const sourceKey = Symbol("source of a connection");
+
+/** Returns the value that the program has passed as a connection, such as the output of a Cluster. */
+export const connectionSource = (connection: object): object =>
+  (connection as { [sourceKey]?: object })[sourceKey] ?? connection;
 
 /** Returns the connection, or throws if its `proxy` chain is too long. This must happen before Pulumi serializes it. */
 function checkJumpHostLimit<Value>(hop: Value, resource: string, depth = 0): Value {

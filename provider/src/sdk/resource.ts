@@ -118,8 +118,10 @@ export function resourceClass<Args extends CommonArgs, Own>({
       };
       const isMember = "group" in args && args.group !== undefined;
       const inputs = prepare(args);
+      const own: { connection?: unknown } = {};
+      const outputConnection = (): unknown => own.connection;
       const { token, hiddenInputs, aliases } = buildRegistration(type, (token) =>
-        declareResource(declaration, { name, token, connection, inputs, isMember, options }),
+        declareResource(declaration, { name, token, connection, inputs, isMember, outputConnection, options }),
       );
       const part = { name, token, type: handlersNameOf(type), traits, hiddenInputs, options };
       super(
@@ -136,7 +138,8 @@ export function resourceClass<Args extends CommonArgs, Own>({
         buildResourceOptions(options, aliases, secretOutputs(args)),
       );
 
-      const outputsOfThis = this as unknown as { resourceId: object };
+      const outputsOfThis = this as unknown as { resourceId: object; connection: object };
+      own.connection = outputsOfThis.connection;
       recordDeclaredId(this, outputsOfThis.resourceId, resourceId);
       createChildren?.(this as never, name, args, options?.retainOnDelete);
     }

@@ -4,6 +4,7 @@ import { PacemakerError, errorMessage, type ErrorKind } from "../../common/error
 import type { Reporter } from "../../common/reporter";
 import type { SecretSet } from "../../common/secretSet";
 import { scaleLimit } from "../../common/timeoutFactor";
+import { isGateOutline } from "../../manifest/outline";
 import { isBlankCluster, isStrayOf, parseStatus, findCrmMonError, type ClusterStatus } from "../../model/status";
 import { XmlDepthError } from "../../model/xml";
 import { AllFailedError, firstSuccessful } from "../../ssh/hedge";
@@ -341,7 +342,7 @@ export async function readStatus(clusterNode: ClusterNode): Promise<ClusterStatu
     status.dc === undefined
       ? "no designated controller is elected there"
       : !status.quorate
-        ? `its partition has no quorum${status.quorumPolicy === "ignore" ? quorumIgnoredNote : ""}`
+        ? `its partition has no quorum${quorumNote(status)}`
         : !self
           ? "the cluster does not list it as a node"
           : !self.online || self.pending
@@ -371,8 +372,17 @@ export async function runClusterCommand(
   throw await commandError(clusterNode, formatArgvForMessage(argv), result);
 }
 
-const quorumIgnoredNote =
-  ", but keeps running (no-quorum-policy=ignore): changes made there are lost or reverted when the other nodes rejoin";
+function quorumNote({ quorumPolicy, resources }: ClusterStatus): string {
+  if (quorumPolicy !== "ignore") return "";
+  return [...resources.values()].some(isGateOutline)
+    ? `. Mail is not affected ("waitForQuorum: false"), but Pulumi needs quorum, because this node may have missed a ` +
+        `change. Bring the other nodes back, or, if you know that they are off, run "${quorumOverride}" there. What was ` +
+        `changed while this node was away is then lost with the next change`
+    : ", but keeps running (no-quorum-policy=ignore): changes made there are lost or reverted when the other nodes rejoin";
+}
+
+/** The first command ends the wait of `two_node` for both nodes, and the second lowers the votes of a larger cluster. */
+const quorumOverride = "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1; corosync-quorumtool -e 1";
 
 /**
  * Parses the XML of crm_mon. If it shows no DC, checks for ACLs first: when they hide the configuration, crm_mon

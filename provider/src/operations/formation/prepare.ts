@@ -17,6 +17,7 @@ import { planFirewalls, type FirewallPlan } from "./firewall";
 import { planInstalls, previewInstalls } from "./installs";
 import { checkLeavingNodes } from "./leave";
 import { assertRestartable } from "./restart";
+import { checkGateChange } from "../gate";
 import { formerOptions, declaredDevice, memberMachines, planNodes, sessionOn, type Survey } from "./survey";
 import { assertSurvivorsKeepQuorum } from "./survivors";
 import { checkWatchdogs, managesSbd, planWatchdog, runningWatchdog, warnOfMissingFencing } from "./watchdog";
@@ -176,6 +177,7 @@ async function planExisting(
   if (first && !isReloadPending)
     await assertSurvivorsKeepQuorum({ survey, members, running: runningNodeNames(members) }, first);
   if (steps.some(restartsCorosync)) assertRestartable(spec.clusterName, observation);
+  await checkGateChange(survey.session, observation.cib, managesSbd(survey) && !spec.watchdog);
   warnOfMissingFencing(survey, observation, steps);
   await checkLeavingNodes(survey, session, observation, steps);
   const mayRebalance =

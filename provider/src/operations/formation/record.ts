@@ -1,6 +1,7 @@
 /** Builds what the state of a Cluster records after a change. */
 import { randomBytes } from "node:crypto";
 import { observe } from "../../cluster/cibReader";
+import { isGateOutline } from "../../manifest/outline";
 import { isFencingDevice } from "../../model/cib";
 import type { CorosyncConf } from "../../model/corosync/conf";
 import { joiningBans } from "../../model/nodeSetup";
@@ -39,7 +40,8 @@ export async function recordCluster(
   const { spec, record, session } = survey;
   const { cib, status } = await observe(liveSession(cluster));
   const hasDevice = session.program.declaresFencingDevice() || [...cib.primitives.values()].some(isFencingDevice);
-  if (status.fencing && !hasDevice && !spec.watchdog && record?.membershipId === undefined)
+  const hasGate = session.program.outline().resources.some(isGateOutline);
+  if (status.fencing && !hasDevice && !hasGate && !spec.watchdog && record?.membershipId === undefined)
     session.reporter.warn(
       spec.clusterName,
       `fencing is enabled and there is no fencing device, so no resource will start yet. Declare a StonithDevice or "watchdog", or, if you accept ` +

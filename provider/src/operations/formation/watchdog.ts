@@ -3,6 +3,7 @@ import { allFinished } from "../../cluster/machines/scripts";
 import { configureSbd, inspectWatchdog, installRejoinWait } from "../../cluster/machines/watchdog";
 import { runClusterCommand } from "../../cluster/nodes/nodeSet";
 import type { Observation } from "../../cluster/observation";
+import { isGateOutline } from "../../manifest/outline";
 import { isFencingDevice } from "../../model/cib";
 import { propertyNames } from "../../model/propertyNames";
 import { clusterMarksSetId } from "../../pcs/commands";
@@ -86,7 +87,8 @@ export function warnOfMissingFencing(
   steps: readonly Step[],
 ): void {
   const turnsOff = steps.some((step) => step.kind === "watchdog" && !step.watchdog);
-  if (turnsOff && status.fencing && ![...cib.primitives.values()].some(isFencingDevice))
+  const hasGate = session.program.outline().resources.some(isGateOutline);
+  if (turnsOff && !hasGate && status.fencing && ![...cib.primitives.values()].some(isFencingDevice))
     session.reporter.warnOnce(
       spec.clusterName,
       `without the watchdog there is no fencing, so no resource will start or fail over. Declare a StonithDevice, or, if you accept ` +

@@ -15,6 +15,7 @@ import type { Cib } from "../../model/cib";
 import { networkKey } from "../../model/network";
 import { sameOption } from "../../model/options";
 import { parsePrefix } from "../../model/values";
+import { withoutDroppedGateMarks } from "../../operations/gate";
 import type { DeclaredPrimitive } from "../../plan/primitive";
 import { assertAgentAcceptsOptions } from "../../preflight/agents";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -41,7 +42,7 @@ export function assertNewAddressIsFree(
 
 export async function checkOnNodes(session: ClusterSession, observation: Observation, inputs: Inputs): Promise<void> {
   const { resourceId, group } = inputs;
-  await checkEarlyTakeover(session, observation, inputs);
+  await checkEarlyTakeover(session, { ...observation, cib: withoutDroppedGateMarks(session, observation.cib) }, inputs);
   await previewAddressTakeover(session, observation.cib, inputs);
   await assertOldAddressIsUnused(session, observation, inputs);
   const options = optionsToValidate(observation.cib, toDeclaredPrimitive(inputs));

@@ -1,7 +1,7 @@
 /** What a Primitive does in addition if it is the gate of an SmtpStack with `waitForQuorum: false`. */
-import { transact } from "../../cluster/transaction/transact";
+import { incomplete } from "../../lifecycle/changedInputs";
 import { asStrings } from "../../lifecycle/schema";
-import { planGateMarks } from "../../marks/gate";
+import { hasGateMarks, planGateMarks } from "../../marks/gate";
 import type { Cib } from "../../model/cib";
 import { isGate } from "../../model/gate";
 import type { PcsCommand } from "../../pcs/commands";
@@ -17,11 +17,14 @@ export const declaresGate = ({ resourceId, agent, options }: Declared): boolean 
   isGate({ id: resourceId, agent, options: asStrings(options) });
 
 export const planGate = (cib: Cib, inputs: Declared): PcsCommand[] =>
-  declaresGate(inputs) ? planGateMarks(cib, inputs.resourceId, true) : [];
+  declaresGate(inputs) ? planGateMarks(cib, inputs.resourceId) : [];
 
-/** Runs after the delete. A gate that has stayed in the cluster keeps its marks. */
-export async function removeGateMarks(session: ClusterSession, state: Declared): Promise<void> {
-  if (!declaresGate(state)) return;
-  const id = state.resourceId;
-  await transact(session, `delete ${id}`, ({ cib }) => (cib.primitives.has(id) ? [] : planGateMarks(cib, id, false)));
+/** No input stands for the marks, so a gate that lacks one is recorded as unfinished. */
+export function readGateMarks({ reporter }: ClusterSession, cib: Cib, state: Declared): object {
+  if (!declaresGate(state) || hasGateMarks(cib, state.resourceId)) return {};
+  reporter.warn(
+    state.resourceId,
+    `a setting of "waitForQuorum: false" was removed or changed in the cluster. The next "pulumi up" restores it.`,
+  );
+  return { [incomplete]: true };
 }

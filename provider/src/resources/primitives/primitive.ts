@@ -4,7 +4,8 @@ import { assertNoSecondManager } from "../../cluster/systemd/managers";
 import { findActiveNode } from "../../await/activeNode";
 import { assertOptionsMatchMetadata, findReloadableOptions } from "../../preflight/metadata";
 import { observeRecent, observeShared, type ClusterReader } from "../../cluster/cibReader";
-import { hasRecordedReplacement } from "../../lifecycle/replacements";
+import { hasRecordedReplacement, sameIdReplacementInputs } from "../../lifecycle/replacements";
+import { removeGateMarks } from "../../operations/gate";
 import { assertAddressNotInUse } from "../../model/addresses";
 import type { Cib } from "../../model/cib";
 import { fullUnitName, shortAgentName, shortUnitName } from "../../model/unit";
@@ -16,7 +17,7 @@ import { maxDisruptionSchema, objectSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { asStrings, attributes, checkOwnId, id, strandedMail, text, unit, rejectInput } from "../../lifecycle/schema";
 import { assertChangedAddressIsFree, declaredAddress } from "./declaredAddress";
-import { planGate, removeGateMarks } from "./gate";
+import { declaresGate, planGate, readGateMarks } from "./gate";
 import { importedMeta, importedValues } from "./importedInputs";
 import { readOptions } from "./optionSpellings";
 import { primitiveLifecycle } from "./lifecycle";
@@ -52,7 +53,7 @@ const schema = inputsOf<PrimitiveArgs>()({
 
 type Inputs = z.output<typeof schema>;
 
-const lifecycle = primitiveLifecycle<Inputs>({
+const { delete: deletePrimitive, ...lifecycle } = primitiveLifecycle<Inputs>({
   toDeclaredPrimitive,
   planBeside: planGate,
   assertNoConflict(cib, inputs) {
@@ -101,8 +102,10 @@ export const primitive = define<PrimitiveOutputs>()({
   },
 
   async delete(request) {
-    await lifecycle.delete(request);
-    await removeGateMarks(request.session, request.state);
+    await deletePrimitive(request);
+    const { session, state } = request;
+    if (declaresGate(state) && !sameIdReplacementInputs(session, state))
+      await removeGateMarks(session, state.resourceId, state.resourceId);
   },
 
   requiredFiles: ({ agent }) => agentPaths(String(agent)),
@@ -135,6 +138,7 @@ export const primitive = define<PrimitiveOutputs>()({
       operations: readOperations(configured, state.operations),
       utilization: readAttributes(primitiveUtilization(configured), state.utilization, sameText),
       ...readMetaState(configured, state),
+      ...readGateMarks(session, cib, state),
       activeNode: state.group === undefined ? findActiveNode(status, [state.resourceId]) : undefined,
     };
   },

@@ -5,6 +5,7 @@ import { ignoreWarning } from "../../common/reporter";
 import { previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
 import type { ChangeRequest } from "../../lifecycle/resourceType";
 import { checkUnitTakeover } from "../../operations/changeUnit";
+import { withComingGate } from "../../operations/gate";
 import { withoutReleasingResources } from "../../operations/handover";
 import { planPrimitive } from "../../plan/primitive";
 import { warmUpConnections } from "../../preview/warmUp";
@@ -48,7 +49,7 @@ export async function preflightUnit({
   const { agent, baseline, isOtherUnit } = deriveChange(cibWithoutReplaced, inputs, previousOfSameObject, wanted);
   // The result is discarded: the plan throws if there is a conflict.
   if (!isOtherUnit) planPrimitive(cibWithoutReplaced, wanted, baseline);
-  await checkUnitTakeover({ ...observation, cib: cibWithoutReplaced }, inputs, units);
+  await checkUnitTakeover({ ...withComingGate(session, observation), cib: cibWithoutReplaced }, inputs, units);
   // The create makes this check before it changes anything.
   if (isCreatedNext && !previous) return;
   const crashReport = await checkCrashReport(
