@@ -30,6 +30,22 @@ test("the text around the difference is left out", () => {
     assert.equal(versionedPatch(text, version), wanted);
 });
 
+test("a raised admin_epoch changes the root, and keeps its other attributes", () => {
+  const cib = `<cib validate-with="pacemaker-3.9" admin_epoch="1" epoch="22" num_updates="333" dc-uuid="2"><status/></cib>`;
+  const rootAfter = (change: string) => {
+    const patch = parseXml(versionedPatch(`<diff format="2">${change}</diff>`, version, { adminEpoch: 70, cib })!);
+    assert.deepEqual(patch.children[0]!.children[1]!.attributes, { admin_epoch: "70", epoch: "23", num_updates: "0" });
+    return patch.children.at(-1)!.children[1]!.children[0]!.attributes;
+  };
+  const raised = { admin_epoch: "70", epoch: "23", num_updates: "0", "dc-uuid": "2" };
+  assert.deepEqual(rootAfter(`<change operation="delete" path="/a"/>`), {
+    "validate-with": "pacemaker-3.9",
+    ...raised,
+  });
+  const upgrade = `<change operation="modify" path="/cib"><change-result><cib validate-with="pacemaker-4.0" dc-uuid="2"/></change-result></change>`;
+  assert.deepEqual(rootAfter(upgrade), { "validate-with": "pacemaker-4.0", ...raised });
+});
+
 test("no difference is no patch", () => {
   for (const text of ["", "\n", `<diff format="2"/>`, `<diff/>\n`])
     assert.equal(versionedPatch(text, version), undefined);

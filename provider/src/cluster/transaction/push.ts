@@ -3,11 +3,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { deferred } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
 import { parseCibHeader } from "../../model/cib";
-import { versionedPatch } from "../../model/patch";
+import { cibStartTag, versionedPatch } from "../../model/patch";
 import { parseToolOutput, runClusterCommand } from "../nodes/nodeSet";
 import { commandError } from "../nodes/refusal";
 import { cibadmin, dcQueryOptions, type ClusterReader } from "../cibReader";
 import type { Observation } from "../observation";
+import { nextAdminEpoch } from "./adminEpoch";
 
 /** CRM_EX_OLD: the exit code of cibadmin if a patch was computed for another version of the CIB. */
 const exitOldCib = 103;
@@ -24,7 +25,8 @@ const unknownOutcomeExitCodes = [102, 124, 137, 143];
  * @returns false if the CIB version has changed since the observation. Nothing was changed in that case.
  */
 export async function push(session: ClusterReader, { clusterNode, cib }: Observation, diff: string): Promise<boolean> {
-  const patch = versionedPatch(diff, cib.version);
+  const adminEpoch = nextAdminEpoch(cib, diff, Date.now());
+  const patch = versionedPatch(diff, cib.version, adminEpoch === undefined ? undefined : { adminEpoch, cib: cib.text });
   if (patch === undefined) return true;
   const result = await clusterNode.host
     .exec([cibadmin, "--patch", "--xml-pipe"], { stdin: patch, rights: "cluster" })
@@ -67,7 +69,10 @@ export async function refreshCibVersion(observation: Observation): Promise<Obser
   ]);
   const { version, quorate } = parseToolOutput(clusterNode, "cibadmin", text, parseCibHeader);
   const hasConfigurationChanged = version.adminEpoch !== cib.version.adminEpoch || version.epoch !== cib.version.epoch;
-  return hasConfigurationChanged || !quorate ? undefined : { ...observation, cib: { ...cib, version } };
+  if (hasConfigurationChanged || !quorate) return undefined;
+  // A patch that raises admin_epoch writes the other attributes of the root too, such as the DC.
+  const current = cib.text.replace(cibStartTag, (former) => cibStartTag.exec(text)?.[0] ?? former);
+  return { ...observation, cib: { ...cib, text: current, version } };
 }
 
 /**

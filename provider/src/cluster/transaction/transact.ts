@@ -332,7 +332,7 @@ async function pushWithRetry(
       // `observe` fails over to another node if this one was lost.
       (await observe(session));
     const [currentCib, plannedCib] = [observation.cib, planned.cib];
-    // A different admin_epoch means that an administrator has replaced the whole configuration.
+    // A different admin_epoch means that an administrator has replaced the whole configuration, or see adminEpoch.ts.
     if (
       currentCib.version.adminEpoch !== plannedCib.version.adminEpoch ||
       sectionsRelevantToDiff(currentCib, diff) !== sectionsRelevantToDiff(plannedCib, diff)
