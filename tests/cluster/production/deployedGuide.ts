@@ -47,14 +47,16 @@ export async function freshGuideMachines(
 }
 
 /** Returns the commands that have configured the stack. */
-export async function deploy(guide: Guide): Promise<string> {
+export async function deploy(t: TestContext, guide: Guide): Promise<string> {
   await guide.makeProject();
   const configure = guide.configuration();
   guide.section("Configure the stack").forEach(() => guide.take("Configure the stack"));
   await guide.run(configure);
   const deployed = await guide.follow("Deploy");
   assert.match(deployed, /^PACEMAKER OK - /m);
-  assert.doesNotMatch(deployed, /no fencing device|could not fence|was not tried/);
+  await t.test("the first update has no warning about fencing", () => {
+    assert.deepEqual(deployed.match(/.*(no fencing device|could not fence|was not tried).*/g), null);
+  });
   return configure;
 }
 

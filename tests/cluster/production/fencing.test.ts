@@ -35,7 +35,7 @@ for (const suite of onlyOn("bookworm"))
     const { lab, guide } = await freshGuideMachines(t, suite, "fencing");
     const [bmcs, relay] = [await Bmcs.start(lab, nodes), await startRelay(lab)];
     t.after(() => Promise.all([bmcs.stop(), relay.stop()]));
-    await deploy(guide);
+    await deploy(t, guide);
     assert.match(await guide.run(guide.section("Add BMCs")[1]!), /^PACEMAKER OK - /m);
     await assertPreviews(t, changes, (change) => previewChange(guide, change));
 

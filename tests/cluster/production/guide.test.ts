@@ -33,7 +33,7 @@ for (const suite of onlyOn("bookworm"))
     const { lab, guide } = await freshGuideMachines(t, suite, "two plain machines");
     const nextHop = { relay: await startRelay(lab) };
     t.after(() => nextHop.relay.stop());
-    const configure = await deploy(guide);
+    const configure = await deploy(t, guide);
 
     async function withoutErrors(work: () => Promise<unknown>): Promise<void> {
       const { errors, accepted } = await underLoad(lab, { recipient }, work);
