@@ -14,6 +14,8 @@ SERVED, CUT_OFF, TAKEN = "served", "cut-off", "taken"
 
 # For this long after a test, the start of the gate needs no further one.
 FRESH_SECONDS = 2
+# It takes longer to find that another machine fails. A new test would close the gate, and so abort each later start.
+FRESH_FAILURE_SECONDS = 30
 # The longest time from the start of the gate to that of the address, which may follow a cloud's agent.
 START_SECONDS = 120
 # An earlier holder that meets another machine is silent for this long, in which a sound one announces the address.
@@ -118,7 +120,7 @@ def announces(sight: Sight, gate: Gate, now: float) -> bool:
 
 def without_address(sight: Sight, gate: Gate, now: float) -> Gate:
     if gate.position not in (Position.ASKING, Position.CLOSED):
-        if sight.is_asked and not is_before(now, gate.fresh_until):
+        if sight.is_asked and (sight.rival is Rival.ANNOUNCES or not is_before(now, gate.fresh_until)):
             return Gate(Position.ASKING)
         return gate if gate.position is Position.ADMITTED and is_before(now, gate.until) else Gate()
     if sight.membership is Membership.UNKNOWN:
@@ -132,7 +134,8 @@ def without_address(sight: Sight, gate: Gate, now: float) -> Gate:
         return Gate(Position.CLOSED, SERVED)
     if sight.has_network is None or sight.rival is Rival.UNKNOWN or is_before(now, gate.until):
         return gate
-    return Gate(Position.ADMITTED, until=now + START_SECONDS, fresh_until=now + FRESH_SECONDS)
+    fresh_seconds = FRESH_FAILURE_SECONDS if sight.rival is Rival.FAILS else FRESH_SECONDS
+    return Gate(Position.ADMITTED, until=now + START_SECONDS, fresh_until=now + fresh_seconds)
 
 
 def with_address(sight: Sight, gate: Gate, now: float) -> Gate:
