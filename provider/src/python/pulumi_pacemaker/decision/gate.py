@@ -144,13 +144,16 @@ def with_address(sight: Sight, gate: Gate, now: float) -> Gate:
         return Gate(Position.TAKEN) if sight.rival in (Rival.NONE, Rival.FAILS) else gate
     if gate.position not in (Position.HOLDING, Position.TAKEN):
         return Gate(Position.HOLDING if gate.position is Position.OPEN else Position.TAKEN)
+    if sight.was_paused or (sight.rival is Rival.ANNOUNCES and not sight.serves):
+        # Another machine may have taken over, also one that this node has met before.
+        gate = Gate(Position.HOLDING)
     gate = gate._replace(
         met_at=None if sight.rival in (Rival.UNKNOWN, Rival.NONE) else kept_or(gate.met_at, now),
         announced_at=kept_or(gate.announced_at, now) if sight.rival is Rival.ANNOUNCES else None,
     )
     if gate.position is Position.TAKEN:
         gate = gate._replace(until=kept_or(gate.until, now + PROBE_SECONDS))
-        if sight.has_network is False or sight.was_paused or has_come(now, gate.until):
+        if sight.has_network is False or has_come(now, gate.until):
             gate = gate._replace(position=Position.HOLDING, until=None)
         elif sight.membership is not Membership.WHOLE:
             gate = gate._replace(until=None)
@@ -164,6 +167,6 @@ def with_address(sight: Sight, gate: Gate, now: float) -> Gate:
 
 def patience_of(sight: Sight, gate: Gate) -> float:
     """How long a holder keeps the address while another machine announces it."""
-    if gate.position is Position.HOLDING or not sight.serves:
+    if gate.position is Position.HOLDING:
         return 0
     return OUTRANKED_SECONDS if sight.is_outranked else PATIENCE_SECONDS
