@@ -20,7 +20,7 @@ import pytest
 
 PACKAGE = "pulumi_pacemaker.decision"
 FOLDER = Path("provider/src/python", *PACKAGE.split("."))
-TESTS = ["rules", "repairs", "transitions", "decision", "network", "monitor"]
+TESTS = ["rules", "repairs", "transitions", "decision", "network", "monitor", "gate"]
 SWITCH = "_is_dropped"
 NO_OPERAND = -1
 # A changed condition can keep a loop from ending, which counts as a failure.

@@ -1,17 +1,15 @@
 """Holds the tables of the decision's README.md against its code, from each valid combination of the evidence."""
 
-from pathlib import Path
 from typing import Any, Callable, Dict, List, NamedTuple
 
 import pytest
+from readme import table_below
 from scene import CABLE, DOVECOT, HANG, NOW, QUEUE, TABLE, facts_with
 
 from pulumi_pacemaker.decision.decide import Memory, decide, verdict_of
 from pulumi_pacemaker.decision.evidence import Evidence, History, Probation, State, weigh
 from pulumi_pacemaker.decision.facts import Attempt, Facts, Node, Role
 from pulumi_pacemaker.decision.verdicts import Verdict
-
-PAGE = (Path(__file__).resolve().parents[2] / "provider/src/python/pulumi_pacemaker/decision/README.md").read_text()
 
 RETRY_AT = NOW + 100
 PROBATIONS = [Probation(RETRY_AT), Probation(is_reproduced=True), Probation(RETRY_AT, is_reproduced=True)]
@@ -89,14 +87,6 @@ EVENTS: Dict[str, List[Example]] = {
         Example(facts_with(a={"verdict": "failed"}), published=Verdict.BANNED),
     ],
 }
-
-
-def table_below(heading):
-    section = PAGE.split(f"## {heading}\n")[1].split("\n## ")[0]
-    lines = [line for line in section.splitlines() if line.startswith("|")]
-    header, _, *rows = [[cell.strip() for cell in line.strip("|").split("|")] for line in lines]
-    return header, rows
-
 
 HEADER, ROWS = table_below("Transitions")
 
