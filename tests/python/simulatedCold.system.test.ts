@@ -1,4 +1,4 @@
-/** The simulation has two files, so that they run side by side. */
+/** The simulation has three files, so that they run side by side. */
 import { test } from "node:test";
 import { needsPytest, runPytest } from "./pytest";
 
