@@ -1,5 +1,6 @@
 /** What the installed agents answer and publish when they are broken, on Python 3.6. */
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
@@ -13,6 +14,7 @@ const installed = Object.entries(agentFiles(ids)).map(([path, file]) => withSour
 const agents = {
   smtp_check: { options: [], module: "check/monitor.py" },
   smtp_grace: { options: ["OCF_RESKEY_task=grace"], module: "tasks/grace.py" },
+  smtp_gate: { options: ["OCF_RESKEY_check=smtp_check"], module: "check/monitor.py" },
 };
 
 async function install(t: TestContext, id: keyof typeof agents) {
@@ -184,4 +186,106 @@ test("a resident process is replaced if it is overdue, or if the operation chang
   await call("monitor", 90_000);
   await hasEnded(second);
   assert.notEqual(resident(), second);
+});
+
+test("the attribute of the gate ends when the check breaks, and when it stops", needsPython36, async (t) => {
+  const { write, stub, call, attributes } = await install(t, "smtp_check");
+  stub("pcs", "");
+  write("state/smtp_check.gatekeeper", "");
+  write("attributes/smtp_check_gate", "served");
+  await call("monitor");
+  assert.deepEqual(attributes(), { smtp_check_broken: "no-python" });
+  write("attributes/smtp_check_gate", "taken");
+  await call("stop");
+  assert.deepEqual(attributes(), {});
+});
+
+const recordedCib = (name: string) => readFileSync(join(__dirname, `../onCall/fixtures/${name}-cib.xml`), "utf8");
+
+/** cibadmin answers from the CIB with libxml2, as the real one does. The check has started. */
+async function installGate(t: TestContext, cib = recordedCib("trixie/takeover")) {
+  const agent = await install(t, "smtp_gate");
+  const { root, write, stub } = agent;
+  const query = `import sys, lxml.etree; sys.exit(0 if lxml.etree.parse("${write("cib.xml", cib)}").xpath(sys.argv[-1]) else 105)`;
+  stub("cibadmin", `exec ${agent.python} -c '${query}' "$@"`);
+  stub("logger", `echo "$*" >>${root}/log`);
+  stub("pcs", "");
+  write("state/smtp_check.started", "");
+  const request = join(root, "state/smtp_check.gate-request");
+  const textOf = (name: string) => (existsSync(join(root, name)) ? readFileSync(join(root, name), "utf8") : "");
+
+  /** The process runs the script at each signal of the launcher. */
+  const startGatekeeper = async (script = `echo answered >${root}/answer; rm ${request}`) => {
+    const register = `echo $$ $(cut -d' ' -f22 /proc/$$/stat) >${root}/state/smtp_check.gatekeeper`;
+    const child = spawn("sh", ["-c", `trap '${script}' URG; ${register}; while sleep 0.05; do :; done`]);
+    t.after(() => child.kill());
+    await eventually("the gatekeeper", () => textOf("state/smtp_check.gatekeeper") || undefined);
+  };
+  const start = async () => ({
+    code: await agent.call("start"),
+    wasAnswered: textOf("answer") !== "",
+    log: textOf("log"),
+    isAsking: existsSync(request),
+  });
+  return { ...agent, startGatekeeper, start };
+}
+
+const passed = { code: 0, wasAnswered: false, log: "", isAsking: false };
+const unanswered = {
+  ...passed,
+  log: "-p daemon.err -t smtp_check the gatekeeper has not answered, so the gate is open\n",
+};
+
+for (const suite of ["bookworm", "trixie"]) {
+  const whole = recordedCib(`${suite}/night`);
+  const withNode = (attributes: string) => whole.replace("</nodes>", `<node id="4" uname="node-04" ${attributes}/>$&`);
+  const cibs: [title: string, cib: string, wasAnswered: boolean][] = [
+    ["the cluster is whole", whole, false],
+    ["a remote node is missing", withNode('type="remote"'), false],
+    ["a node has left", recordedCib(`${suite}/takeover`), true],
+    ["a node has never been seen", withNode(""), true],
+    ["a node is joining", whole.replace('join="member"', 'join="pending"'), true],
+    ["a controller has died", whole.replace(/crmd="\w+"/, suite === "trixie" ? 'crmd="0"' : 'crmd="offline"'), true],
+    ["corosync has lost a node", whole.replace(/in_ccm="\w+"/, `in_ccm="${suite === "trixie" ? 0 : false}"`), true],
+  ];
+  for (const [title, cib, wasAnswered] of cibs)
+    test(`${suite}: the gate ${wasAnswered ? "waits" : "does not ask"} if ${title}`, needsPython36, async (t) => {
+      const { startGatekeeper, start } = await installGate(t, cib);
+      await startGatekeeper();
+      assert.deepEqual(await start(), { ...passed, wasAnswered });
+    });
+}
+
+test("the gate reports whether it has started, without Python", needsPython36, async (t) => {
+  const { call, attributes } = await installGate(t, recordedCib("trixie/night"));
+  const codes = [];
+  for (const action of ["probe", "start", "probe", "monitor", "stop", "probe"]) codes.push(await call(action));
+  assert.deepEqual([codes, attributes()], [[7, 0, 0, 0, 0, 7], {}]);
+});
+
+test("the gate starts if the check has not started on the node", needsPython36, async (t) => {
+  const { root, start } = await installGate(t);
+  rmSync(join(root, "state/smtp_check.started"));
+  assert.deepEqual(await start(), passed);
+});
+
+test("the gate starts after one query if the check is broken", needsPython36, async (t) => {
+  const { root, stub, start } = await installGate(t);
+  stub("crm_attribute", `echo "$*" >>${root}/queries; echo no-python`);
+  assert.deepEqual(await start(), unanswered);
+  assert.match(readFileSync(join(root, "queries"), "utf8"), /^.* --name smtp_check_broken --query\n$/);
+});
+
+test("the gate waits for a gatekeeper that the first monitor has yet to start", needsPython36, async (t) => {
+  const { root, start } = await installGate(t);
+  const started = start();
+  await eventually("the query for a broken check", () => existsSync(join(root, "asked")) || undefined);
+  rmSync(join(root, "state/smtp_check.gate-request"));
+  assert.deepEqual(await started, passed);
+});
+
+test("the gate starts if the gatekeeper never answers", needsPython36, async (t) => {
+  const { startGatekeeper, start } = await installGate(t);
+  await startGatekeeper(":");
+  assert.deepEqual(await start(), unanswered);
 });

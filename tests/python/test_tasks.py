@@ -26,9 +26,19 @@ HOT = f"""<resources>{ADDRESS}<clone id="c">{POSTFIX}</clone></resources>
     <rsc_colocation id="colocation-vip-ip-network" rsc="vip" with-rsc="ip" score="INFINITY"/></constraints>"""
 
 
-def planned_stops(monkeypatch, configuration=COLD, stops="mx@a ip@a", failed="", verdict="passed", quorum="true"):
+def planned_stops(
+    monkeypatch,
+    configuration=COLD,
+    stops="mx@a ip@a",
+    failed="",
+    verdict="passed",
+    quorum="true",
+    gate="",
+    also_on_b="",
+):
     resource = '<resource id="{}" role="Started" managed="true" failed="{}"><node name="a"/></resource>'
     resources = "".join(resource.format(one, str(one == failed).lower()) for one in ("ip", "milter", "mx", "vip"))
+    resources += resource.format(also_on_b, "false").replace('name="a"', 'name="b"') if also_on_b else ""
     actions = "".join(
         '<rsc_action resource="{}" op="stop" node="{}"/>'.format(*one.split("@")) for one in stops.split()
     )
@@ -37,6 +47,7 @@ def planned_stops(monkeypatch, configuration=COLD, stops="mx@a ip@a", failed="",
         "crm_simulate": f"<r><transition>{actions}</transition></r>",
         "cibadmin": f"""<cib><configuration>{configuration}</configuration><status><node_state uname="a">
             <transient_attributes><instance_attributes><nvpair name="check" value="{verdict}"/>
+            <nvpair name="check_gate" value="{gate}"/>
             </instance_attributes></transient_attributes></node_state></status></cib>""",
     }
     monkeypatch.setattr(cluster, "run", lambda argv: outputs[argv[0]].encode())
@@ -59,6 +70,10 @@ def planned_stops(monkeypatch, configuration=COLD, stops="mx@a ip@a", failed="",
         pytest.param(dict(configuration=HOT, failed="vip"), [], id="a failed network member in hot standby"),
         pytest.param(dict(verdict="banned"), [], id="a ban by the health check"),
         pytest.param(dict(quorum="false"), [], id="a loss of quorum"),
+        pytest.param(dict(gate="served"), [], id="a holder that gives way to another machine"),
+        pytest.param(dict(gate="taken"), ["ip", "mx"], id="a move while a node is missing"),
+        pytest.param(dict(also_on_b="ip"), [], id="a surplus address after a split"),
+        pytest.param(dict(configuration=HOT, stops="ip@a", also_on_b="mx"), ["ip"], id="Postfix on two nodes"),
     ],
 )
 def test_which_stops_wait_for_sessions(monkeypatch, facts, expected):

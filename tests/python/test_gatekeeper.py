@@ -1,0 +1,252 @@
+"""Runs the gatekeeper's loop with its real sensors, on a fake clock, network, Pacemaker and Postfix.
+
+Each test is a generator that changes the world, and yields the seconds for which the gatekeeper then runs.
+"""
+
+import json
+import os
+from types import SimpleNamespace
+from unittest.mock import Mock
+
+import pytest
+from wire import ADDRESS, GREATER_MAC, ORDERS, OWN, OWN_MAC, Wire, announcement, arp, request
+
+from pulumi_pacemaker.base.bounded import UNTESTED
+from pulumi_pacemaker.check import errands, gatekeeper
+from pulumi_pacemaker.decision.facts import Settings
+from pulumi_pacemaker.network import kernel
+
+SETTINGS = Settings("mx", "ip", 2, 1, 2, True, True, True)
+TICK_SECONDS = 0.05
+
+
+class Finished(Exception):
+    pass
+
+
+class World:
+    def __init__(self, monkeypatch, folder):
+        self.wire, self.now, self.request = Wire(monkeypatch), 1000.0, folder / "check.gate-request"
+        self.published, self.missing_nodes, self.exchanges = "", 1, 0
+        self.has_pacemaker = self.serves = self.other_greets = True
+        # What the gatekeeper of the other machine sends once a second.
+        self.others_frames = []
+        self.orders, self.has_ended, self.duplicates = ORDERS, False, Mock()
+        self.nothing = os.open(os.devnull, os.O_RDONLY)
+        clock = SimpleNamespace(monotonic=lambda: self.now, sleep=self.wait)
+        monkeypatch.setenv("OCF_RESKEY_CRM_meta_on_node", "a")
+        monkeypatch.setenv("HA_RSCTMP", str(folder))
+        monkeypatch.setattr(kernel, "subscribe", Mock())
+        monkeypatch.setattr(errands, "time", clock)
+        monkeypatch.setattr(errands, "Step", lambda work, _: SimpleNamespace(reader=self.nothing, result=work))
+        for name, value in dict(
+            time=clock,
+            select=SimpleNamespace(select=self.select),
+            os=Mock(pipe2=lambda _: (-1, -1)),
+            signal=Mock(),
+            syslog=Mock(),
+            duplicates=self.duplicates,
+            packets_of=lambda _: ["the tables have changed"],
+            exchange_with_pacemaker=self.exchange,
+            takes_mail=lambda request, _: self.other_greets if request.role == "remote" else self.serves,
+        ).items():
+            monkeypatch.setattr(gatekeeper, name, value)
+
+    def wait(self, seconds):
+        if int(self.now + seconds) > int(self.now):
+            self.wire.waiting += self.others_frames
+        self.now += seconds
+
+    def select(self, _readers, _writers, _errors, seconds):
+        self.wait(min(seconds, TICK_SECONDS) + 1e-6)
+        return [], [], []
+
+    def exchange(self, _attribute, _node, value, _address):
+        self.exchanges += 1
+        if not self.has_pacemaker:
+            return UNTESTED
+        self.published = value
+        return [value, self.missing_nodes, False]
+
+    def other_holds(self, announces):
+        self.wire.hosts[ADDRESS] = GREATER_MAC
+        self.others_frames = [request(GREATER_MAC), *[announcement(GREATER_MAC)] * announces]
+
+    def other_dies(self):
+        del self.wire.hosts[ADDRESS]
+        self.others_frames = []
+
+    def announcements(self):
+        """Returns their number since the last call."""
+        sent, self.wire.sent = self.wire.sent, []
+        return sent.count(announcement(OWN_MAC))
+
+    def run(self, story):
+        """Returns at the end of the story, or of the gatekeeper."""
+        until = self.now
+
+        def read_brief():
+            nonlocal until
+            if self.now >= until:
+                seconds = next(story, None)
+                if seconds is None:
+                    raise Finished
+                until = self.now + seconds
+            if self.has_pacemaker and self.now >= self.orders.at + SETTINGS.interval:
+                self.orders = ORDERS._replace(at=self.now, serves=self.serves, published=self.published)
+            return json.dumps(self.orders), self.has_pacemaker
+
+        try:
+            gatekeeper.Gatekeeper("check", SETTINGS).keep(read_brief)
+        except Finished:
+            return
+        finally:
+            os.close(self.nothing)
+        self.has_ended = True
+
+
+def story(tell):
+    def test(monkeypatch, tmp_path):
+        world = World(monkeypatch, tmp_path)
+        world.run(tell(world))
+        assert not world.has_ended
+
+    return test
+
+
+def start_gate(world):
+    """Returns the attribute that the CIB has at the moment at which the start ends."""
+    world.request.touch()
+    end = world.now + 2
+    while world.request.exists():
+        assert world.now < end
+        yield 0
+    return world.published
+
+
+@story
+def test_a_standby_sends_nothing_and_leaves_pacemaker_alone(world):
+    world.other_holds(announces=True)
+    yield 30
+    assert (world.wire.sent, world.exchanges) == ([], 0)
+
+
+@story
+def test_a_holder_announces_once_a_second_and_leaves_pacemaker_alone(world):
+    world.wire.hold(ADDRESS)
+    yield 30
+    assert (world.announcements(), world.exchanges) == (pytest.approx(30, abs=1), 0)
+
+
+@story
+def test_a_node_takes_over_from_a_dead_holder_and_has_a_score_until_the_cluster_is_whole(world):
+    yield 1
+    assert (yield from start_gate(world)) == ""
+    assert world.duplicates.suspend_detection.called
+    world.wire.hold(ADDRESS)
+    yield 60
+    assert world.published == "taken"
+    world.missing_nodes = 0
+    yield 20
+    assert world.published == ""
+
+
+@story
+def test_the_start_ends_only_after_the_ban_and_the_gate_opens_when_the_holder_dies(world):
+    world.other_holds(announces=True)
+    yield 1
+    assert (yield from start_gate(world)) == "served"
+    world.other_greets = False
+    yield 60
+    assert (world.published, world.announcements()) == ("served", 0)
+    world.other_dies()
+    yield 2
+    assert world.published == ""
+
+
+@story
+def test_the_gate_opens_for_good_when_the_holder_withholds_its_announcements(world):
+    world.other_holds(announces=True)
+    yield from start_gate(world)
+    yield 5
+    world.other_holds(announces=False)
+    yield 3
+    assert world.published == ""
+    yield 10
+    assert (yield from start_gate(world)) == ""
+
+
+@story
+def test_a_machine_without_a_gatekeeper_keeps_the_gate_closed_while_it_greets(world):
+    world.wire.hosts[ADDRESS] = GREATER_MAC
+    yield from start_gate(world)
+    yield 60
+    assert world.published == "served"
+    world.other_greets = False
+    yield 7
+    assert world.published == ""
+
+
+@story
+def test_a_node_that_hears_no_host_is_cut_off_until_its_peers_return(world):
+    world.wire.hosts.clear()
+    assert (yield from start_gate(world)) == "cut-off"
+    world.missing_nodes = 0
+    yield 1
+    assert world.published == ""
+
+
+@story
+def test_an_earlier_holder_gives_way_without_one_announcement(world):
+    world.wire.hold(ADDRESS)
+    yield 5
+    world.announcements()
+    world.other_holds(announces=True)
+    yield 3
+    assert (world.published, world.announcements()) == ("served", 0)
+
+
+@story
+def test_without_pacemaker_a_holder_tests_its_postfix_itself(world):
+    world.wire.hold(ADDRESS)
+    yield 5
+    world.has_pacemaker = False
+    for world.serves in (True, False, True):
+        yield 10
+        world.announcements()
+        yield 10
+        assert world.announcements() == pytest.approx(10 * world.serves, abs=1)
+
+
+@story
+def test_a_holder_whose_monitor_has_failed_asks_but_does_not_announce(world):
+    world.wire.hold(ADDRESS)
+    world.serves = False
+    yield 3
+    world.announcements()
+    yield 5
+    assert set(world.wire.sent) == {arp(1, OWN_MAC, OWN, ADDRESS)}
+
+
+@story
+def test_a_pause_ends_the_score(world):
+    yield from start_gate(world)
+    world.wire.hold(ADDRESS)
+    yield 5
+    world.wait(5)
+    yield 1
+    assert world.published == ""
+
+
+@story
+def test_a_new_gatekeeper_withdraws_the_ban_of_the_last_one_in_a_whole_cluster(world):
+    world.published, world.missing_nodes = "served", 0
+    yield 2
+    assert world.published == ""
+
+
+def test_without_monitors_the_gatekeeper_of_a_standby_ends(monkeypatch, tmp_path):
+    world = World(monkeypatch, tmp_path)
+    world.has_pacemaker = False
+    world.run(iter([5]))
+    assert world.has_ended
