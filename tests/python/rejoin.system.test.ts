@@ -24,19 +24,28 @@ test("the wait covers the detection and the longest fencing that is configured",
   assert.equal(await seconds(short.text, '<nvpair name="stonith-watchdog-timeout" value="2min"/>', 16), 160);
 });
 
-const cases: [string, string[], string, number][] = [
+const off = '<nvpair id="a" name="startup-fencing" value="false"/>';
+const on = '<nvpair id="b" name="startup-fencing" value="true"/>';
+
+const cases: [title: string, peers: string[], heard: string, end: number, cib?: string][] = [
   ["in silence it waits for the whole time", ["a"], "", 60],
   ["the time counts from when a running node is first heard", ["a"], "a runs 20, a runs 30", 80],
   ["nodes that all wait start at once", ["a", "b"], "a waits 39, b waits 40", 40],
   ["a node that has stopped calling does not count as waiting", ["a", "b"], "a waits 5, b waits 40", 60],
   ["it starts together with the first node whose wait ends", ["a", "b"], "a waits 19, a runs 20", 20],
   ["but not while a third one may be fencing", ["a", "b"], "b runs 1, a waits 19, a runs 20", 61],
+  ["a majority waits for a node that its start would fence", ["a", "b"], "a waits 1, a waits 10", 60],
+  ["it does not if start-up fencing is off", ["a", "b"], "a waits 10", 10, off],
+  ["but it listens for a running node first", ["a", "b"], "a waits 9", 60, off],
+  ["and waits if it has heard one", ["a", "b"], "b runs 1, a waits 10", 61, off],
+  ["half of the nodes are no majority", ["a", "b", "c"], "a waits 10", 60, off],
+  ["an operator's start-up fencing overrides our mark", ["a", "b"], "a waits 10", 60, on + off],
 ];
-for (const [title, peers, heard, end] of cases)
+for (const [title, peers, heard, end, cib = ""] of cases)
   test(title, needsPython36, async () => {
-    const code = `wait = Wait(set(given[0]), 60, 0)
+    const code = `wait = Wait(set(given[0]), 60, 0, fences_unseen_nodes(given[2]))
 for peer, verb, at in (event.split() for event in given[1].split(",") if event):
     wait.hear(peer, verb == "waits", int(at))
 print(wait.end)`;
-    assert.equal(await evaluate(code, [peers, heard]), end);
+    assert.equal(await evaluate(code, [peers, heard, cib]), end);
   });

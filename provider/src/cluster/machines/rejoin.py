@@ -54,6 +54,11 @@ def fencing_seconds(conf: str, cib: str, least_wait: float) -> float:
     return max(detection, STARTUP_SECONDS) + wait + MARGIN_SECONDS
 
 
+def fences_unseen_nodes(cib: str) -> bool:
+    """Whether a cluster that starts fences the nodes that are missing."""
+    return set(re.findall(r'name="startup-fencing" value="([^"]*)"', cib)) != {"false"}
+
+
 def first_link_port(conf: str) -> int:
     for section in re.findall(r"^\s*interface\s*{([^}]*)}", conf, re.MULTILINE):
         if number(section, "linknumber", 0) == 0:
@@ -64,8 +69,10 @@ def first_link_port(conf: str) -> int:
 class Wait:
     """Decides from what the other nodes send whether this one may start."""
 
-    def __init__(self, peers: Set[str], seconds: float, now: float) -> None:
+    def __init__(self, peers: Set[str], seconds: float, now: float, needs_all: bool = True) -> None:
         self.peers = peers
+        self.needs_all = needs_all
+        self.began = now
         self.seconds = seconds
         self.end = now + seconds
         self.last_waiting: Dict[str, float] = {}
@@ -74,11 +81,18 @@ class Wait:
     def is_waiting(self, peer: str, now: float) -> bool:
         return peer in self.last_waiting and now - self.last_waiting[peer] < SILENCE_SECONDS
 
+    def is_enough(self, waiting_peers: int, now: float) -> bool:
+        """While a majority waits, no other node has the quorum to fence it. A late node must not be fenced either."""
+        if waiting_peers == len(self.peers):
+            return True
+        is_majority = 2 * (waiting_peers + 1) > len(self.peers) + 1
+        return is_majority and not self.needs_all and not self.running and now - self.began >= SILENCE_SECONDS
+
     def hear(self, peer: str, is_waiting: bool, now: float) -> None:
         if is_waiting:
             self.last_waiting[peer] = now
             self.running.discard(peer)
-            if all(self.is_waiting(other, now) for other in self.peers):
+            if self.is_enough(sum(self.is_waiting(other, now) for other in self.peers), now):
                 self.end = now
         elif peer not in self.running:
             # The first node to run, if it has waited until now, has not begun to fence. Any other may begin now.
@@ -108,7 +122,7 @@ def listen(conf: str, port: int) -> Tuple[Optional[socket.socket], Set[str]]:
     return own, peers
 
 
-def wait_for_fencing(conf: str, seconds: float) -> None:
+def wait_for_fencing(conf: str, seconds: float, needs_all: bool) -> None:
     port = first_link_port(conf)
     try:
         link, peers = listen(conf, port)
@@ -118,7 +132,7 @@ def wait_for_fencing(conf: str, seconds: float) -> None:
     if link is None:
         time.sleep(seconds)
         return
-    wait = Wait(peers, seconds, time.monotonic())
+    wait = Wait(peers, seconds, time.monotonic(), needs_all)
     limit = time.monotonic() + 2 * seconds
     next_call = 0.0
     with link:
@@ -150,10 +164,10 @@ def main(mark: str, conf_path: str, cib_path: str, least_wait: str) -> None:
     """The mark names the boot in which the cluster stack was started. A clean stop removes it."""
     boot = read("/proc/sys/kernel/random/boot_id")
     if read(mark) not in ("", boot):
-        conf = read(conf_path)
-        seconds = fencing_seconds(conf, read(cib_path), float(least_wait))
+        conf, cib = read(conf_path), read(cib_path)
+        seconds = fencing_seconds(conf, cib, float(least_wait))
         print("This node did not stop cleanly. The others may be fencing it for %d s." % seconds, flush=True)
-        wait_for_fencing(conf, seconds)
+        wait_for_fencing(conf, seconds, fences_unseen_nodes(cib))
     with open(mark, "w") as file:
         file.write(boot)
         file.flush()
