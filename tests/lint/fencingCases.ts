@@ -6,9 +6,13 @@ const ip = primitive("ip", "ocf:heartbeat:IPaddr2", { options: { ip: "192.0.2.25
 const mail = primitive("mail", "systemd:postfix", { values: quorum });
 const disk = primitive("disk", "ocf:heartbeat:Filesystem");
 
+const addressMark = `<nvpair id="pulumi-no-wait-ip" name="load-threshold" value="10000%"/>`;
+const startupMark = `<nvpair id="pulumi-no-startup-fencing" name="startup-fencing" value="false"/>`;
+const job = primitive("job", "ocf:heartbeat:Dummy");
+
 const early = (given: Given = {}, members = "", power = device()): Given => ({
   resources: `${power}<group id="stack">${ip}${members}${mail}</group>`,
-  marks: `<nvpair id="pulumi-no-wait-ip" name="load-threshold" value="10000%"/>`,
+  marks: addressMark + (members ? "" : startupMark),
   ...given,
 });
 
@@ -39,8 +43,15 @@ export const fencingCases: Readonly<Record<string, Case>> = {
       ["ip", undefined, early({ count: 2, quorumFlags: ["2Node", "WaitForAll"] })],
       ["ip", undefined, early({ properties: { "no-quorum-policy": "freeze" } })],
       ["ip", undefined, early({ properties: { "no-quorum-policy": "ignore" } })],
+      ["job", `cibadmin --delete --xpath '//nvpair[@id="pulumi-no-startup-fencing"]'`, early({}, "", device() + job)],
     ],
-    hasNot: [early(), early({ count: 2, quorumFlags: ["Qdevice"] }), early({ marks: "" }, disk)],
+    hasNot: [
+      early(),
+      early({ marks: addressMark }, "", device() + job),
+      early({ properties: { "startup-fencing": "true" } }, "", device() + job),
+      early({ count: 2, quorumFlags: ["Qdevice"] }),
+      early({ marks: "" }, disk),
+    ],
   },
   "delayed-takeover": {
     has: [
@@ -48,8 +59,14 @@ export const fencingCases: Readonly<Record<string, Case>> = {
       ["web", undefined, early({}, primitive("web", "systemd:nginx"))],
       ["cluster", "pcs property unset load-threshold", early({ properties: { "load-threshold": "80%" } })],
       ["power", "pcs stonith meta power failure-timeout=", early({}, "", retried)],
+      ["cluster", undefined, early({ marks: addressMark })],
     ],
-    hasNot: [early(), early({ properties: { "load-threshold": "0%" } }), early({ marks: "" }, "", retried)],
+    hasNot: [
+      early(),
+      early({ marks: addressMark }, "", device() + job),
+      early({ properties: { "load-threshold": "0%" } }),
+      early({ marks: "" }, "", retried),
+    ],
   },
   "unreached-watchdog": {
     has: [

@@ -13,8 +13,10 @@ export const quorumOnly = { requires: "quorum" } as const;
 export const detectsDuplicate = ({ ip = "", nodad = "" }: Readonly<Record<string, string | undefined>>): boolean =>
   isIPv6(ip) && parseBoolean(nodad) !== true;
 
-const storageAgents =
-  /^ocf:[^:]+:(Filesystem|drbd|LVM|LVM-activate|iscsi|Raid1|mdraid|crypt|ZFS)$|^(systemd|service):.*\.(mount|automount)$/;
+/** The types of the OCF agents for storage. */
+export const storageTypes = "Filesystem drbd LVM LVM-activate iscsi Raid1 mdraid crypt ZFS".split(" ");
+
+const storageAgents = new RegExp(`^ocf:[^:]+:(${storageTypes.join("|")})$|^(systemd|service):.*\\.(mount|automount)$`);
 
 export const isStorage = ({ agent }: Pick<Primitive, "agent">): boolean => storageAgents.test(agent);
 

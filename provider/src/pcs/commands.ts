@@ -284,8 +284,10 @@ export function writeMarkedProperty(id: string, name: string, value: string): Pc
   return mergeInto("crm_config", `<cluster_property_set id="${clusterMarksSetId}">${pair}</cluster_property_set>`);
 }
 
-export function removeMarkedProperty(id: string): PcsCommand {
-  return deleteByXPath(removalXPath(`//crm_config/*[@id="${clusterMarksSetId}"]`, anyOf("id", [id])));
+/** @param condition an XPath that must hold for the CIB at that point of the transaction */
+export function removeMarkedProperty(id: string, condition?: string): PcsCommand {
+  const set = `//crm_config/*[@id="${clusterMarksSetId}"]${condition === undefined ? "" : `[${condition}]`}`;
+  return deleteByXPath(removalXPath(set, anyOf("id", [id])));
 }
 
 /** Sets a resource default in a set of its own, whose id is the mark. It has the lowest score, so any other set overrides it. */

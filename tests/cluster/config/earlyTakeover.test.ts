@@ -5,6 +5,9 @@ import { configuration, freshFileCluster, makeProject, oneSuite } from "../../..
 import { ours } from "../../../harness/commands/command";
 import { program } from "../../../harness/postfix/stack";
 import type { Lab } from "../../../lab";
+import { markedAddresses } from "../../../provider/src/marks/earlyTakeover";
+import { parseCib } from "../../../provider/src/model/cib";
+import { findResourcesThatNeedFencing } from "../../../provider/src/model/startupFencing";
 import { descendants, parseXml } from "../../../provider/src/model/xml";
 import { assertRefused, assertUpToDate, createXml, declare, deploy, previewOf, primitive, shell } from "./helpers";
 
@@ -37,6 +40,24 @@ async function startsAfterLoss(lab: Lab): Promise<{ waiting: string[]; early: st
   return { waiting: starts(true), early: starts(false) };
 }
 
+/** Whether Pacemaker would fence a node that it has not seen since the cluster started. */
+async function fencesUnseenNode(lab: Lab): Promise<boolean> {
+  const script = [
+    "export CIB_file=/run/start.xml",
+    createXml("resources", device),
+    "crm_attribute --name stonith-enabled --update true",
+    `cibadmin --delete-all --force --xpath '//node_state[@uname="node-03"] | //lrm'`,
+    "crm_simulate --xml-file $CIB_file --run",
+  ];
+  const plan = await shell(lab, ["cibadmin --query >/run/start.xml", ...script].join("; "));
+  assert.match(plan, /Start +smtp_ip/);
+  const fences = /Fence \(reboot\) node-03/.test(plan);
+  // The code that reads the CIB must agree with the XPath that has decided.
+  const cib = parseCib(await shell(lab, "cibadmin --query"));
+  assert.equal(markedAddresses(cib).length === 0 || findResourcesThatNeedFencing(cib).length > 0, fences);
+  return fences;
+}
+
 test("an SmtpStack that does not wait for the fencing", async (t) => {
   const lab = await freshFileCluster(t, oneSuite("trixie"));
   const before = await configuration(lab);
@@ -46,6 +67,7 @@ test("an SmtpStack that does not wait for the fencing", async (t) => {
   await t.test("without the input, each start waits", async () => {
     await deploy(project, program(waiting));
     assert.deepEqual(await startsAfterLoss(lab), { waiting: parts, early: [] });
+    assert.equal(await fencesUnseenNode(lab), true);
   });
 
   await t.test("storage, and a policy that lets both sides go on, are refused", async () => {
@@ -76,6 +98,30 @@ test("an SmtpStack that does not wait for the fencing", async (t) => {
     await assertUpToDate(project);
   });
 
+  await t.test("a start does not fence a missing node, unless a further resource needs that", async () => {
+    assert.equal(await fencesUnseenNode(lab), false);
+    const quorum = `meta: { requires: "quorum" }`;
+    const mount = `options: { device: "/dev/sdb", directory: "/srv", fstype: "ext4" }`;
+    for (const [further, fences] of [
+      [primitive("job", "ocf:heartbeat:Dummy"), true],
+      [primitive("job", "ocf:heartbeat:Dummy", quorum), false],
+      [primitive("disk", "ocf:heartbeat:Filesystem", `${mount}, ${quorum}`), true],
+      ["", false],
+    ] as const) {
+      await deploy(project, program(early) + further);
+      assert.equal(await fencesUnseenNode(lab), fences, further);
+    }
+  });
+
+  await t.test("a fenced cluster that lacks that mark gets it from a refresh", async () => {
+    await shell(lab, `cibadmin --delete --xpath '//*[@name="startup-fencing"]'`);
+    await shell(lab, `${createXml("resources", device)}; crm_attribute --name stonith-enabled --update true`);
+    await deploy(project, program(early), ["--refresh"]);
+    await assertUpToDate(project);
+    await shell(lab, `crm_attribute --name stonith-enabled --update false; cibadmin --delete --xml-text '${device}'`);
+    assert.equal(await fencesUnseenNode(lab), false);
+  });
+
   await t.test("a refresh finds a removed attribute, and the update restores it", async () => {
     await shell(lab, "crm_resource --resource smtp_ip --meta --delete-parameter requires");
     await deploy(project, program(early), ["--refresh"]);
@@ -87,6 +133,7 @@ test("an SmtpStack that does not wait for the fencing", async (t) => {
     assert.match(await previewOf(project, source), /this IPv6 address still waits/);
     await deploy(project, source);
     assert.deepEqual(await startsAfterLoss(lab), { waiting: parts, early: [] });
+    assert.equal(await fencesUnseenNode(lab), true);
   });
 
   await t.test("a destroy leaves no mark", async () => {

@@ -1,4 +1,5 @@
 /** Decides which pending changes go into one transaction, and collects the pcs commands of each. */
+import { planStartupMark } from "../../marks/earlyTakeover";
 import type { Cib } from "../../model/cib";
 import { writeClusterMarks, type PcsCommand } from "../../pcs/commands";
 import type { Observation } from "../observation";
@@ -100,7 +101,7 @@ function planChange(change: Change, observation: Observation, createdInBatch: Re
  * last, and remove those holds too. Otherwise each hold would be refused, and the batch would be staged again. The
  * marks of all changes are written by one command, because each command on a large CIB takes time.
  */
-export function orderCommands(planned: readonly PlannedChange[]): { change: Change; command: PcsCommand }[] {
+export function orderCommands(planned: readonly PlannedChange[], cib: Cib): { change: Change; command: PcsCommand }[] {
   const all = planned.flatMap(({ change, commands }) => commands.map((command) => ({ change, command })));
   const marking = all.filter(({ command }) => command.clusterMarks);
   const marks = Object.fromEntries(marking.flatMap(({ command }) => Object.entries(command.clusterMarks!)));
@@ -108,5 +109,11 @@ export function orderCommands(planned: readonly PlannedChange[]): { change: Chan
     ...all.filter(({ command }) => !command.deletesResource && !command.clusterMarks),
     ...marking.slice(0, 1).map(({ change }) => ({ change, command: writeClusterMarks(marks) })),
     ...all.filter(({ command }) => command.deletesResource),
+    ...all.slice(-1).flatMap(({ change }) =>
+      planStartupMark(
+        cib,
+        all.map(({ command }) => command),
+      ).map((command) => ({ change, command })),
+    ),
   ];
 }

@@ -239,7 +239,7 @@ async function runTransaction(
         remaining = planned.map(({ change }) => change);
         inTransaction.clear();
         for (const change of remaining) inTransaction.add(change);
-        return orderCommands(planned).map(({ command }) => command);
+        return orderCommands(planned, observation.cib).map(({ command }) => command);
       });
     } catch (error) {
       throw unknownOutcome ? unverifiedPushError(unknownOutcome, error) : error;
@@ -253,7 +253,7 @@ async function runTransaction(
         // The command may fail only because of another change in the batch, such as one that deletes a group along with
         // its last member. Commit the others first, then plan the rejected change again. Changes of the same group with
         // a pre-commit hook go last, so that their hooks are skipped if it fails again.
-        const refused = orderCommands(planned)[staged.refusedCommand]!.change;
+        const refused = orderCommands(planned, observation.cib)[staged.refusedCommand]!.change;
         const others = remaining.filter((change) => change !== refused);
         const dependents = others.filter((change) => hookDependsOn(change, refused));
         for (const batch of [others.filter((change) => !dependents.includes(change)), [refused], dependents])

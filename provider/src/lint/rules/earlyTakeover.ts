@@ -1,17 +1,20 @@
 /** Lint rules for the addresses that have `waitForFencing: false`. */
-import { markedAddresses, unthrottledPercent } from "../../marks/earlyTakeover";
+import { lacksStartupMark, markedAddresses, startupMarkId, unthrottledPercent } from "../../marks/earlyTakeover";
 import { isFencingDevice, type Primitive } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 import { describeOpenSplit, describeStorage, detectsDuplicate, isStorage } from "../../model/earlyTakeover";
 import { enabledFencingDevices } from "../../model/fencing";
 import { isPackageAgent } from "../../model/healthCheck";
 import { commandToRemoveMeta, resolveMeta } from "../../model/inherited";
+import { isFalse } from "../../model/placement";
+import { findProperty } from "../../model/propertyNames";
+import { findResourcesThatNeedFencing } from "../../model/startupFencing";
 import { findTiedIds } from "../../postfix/drainTies";
 import { votingNodeNames, type LintEvidence, type LintProblem, type LintRule } from "../evidence";
 
 export const earlyTakeoverRules = {
-  "unsafe-takeover": (evidence) =>
-    earlyAddresses(evidence).flatMap((address): LintProblem[] => {
+  "unsafe-takeover": (evidence) => [
+    ...earlyAddresses(evidence).flatMap((address): LintProblem[] => {
       const { quorumFlags = [], placement } = evidence;
       const storage = tiedPrimitives(evidence, address).find(isStorage);
       const reason = storage
@@ -26,6 +29,8 @@ export const earlyTakeoverRules = {
         },
       ];
     }),
+    ...findUnfencedStarts(evidence),
+  ],
 
   "delayed-takeover": (evidence) => {
     const addresses = earlyAddresses(evidence);
@@ -33,6 +38,7 @@ export const earlyTakeoverRules = {
     return [
       ...addresses.flatMap((address) => findWaitingMembers(evidence, address)),
       ...findThrottle(evidence),
+      ...findDelayedStart(evidence),
       ...findRetriedDevices(evidence),
     ];
   },
@@ -93,4 +99,26 @@ function findRetriedDevices({ cib, placement, now }: LintEvidence): LintProblem[
       },
     ];
   });
+}
+
+/** A transaction removes the mark together with such a change, so this resource was made by hand or by an older version. */
+function findUnfencedStarts({ cib, placement: { properties } }: LintEvidence): LintProblem[] {
+  const isFencingOn = !isFalse(findProperty(properties, "stonith-enabled").value);
+  if (!cib.ids.has(startupMarkId) || !isFalse(properties["startup-fencing"]) || !isFencingOn) return [];
+  return findResourcesThatNeedFencing(cib).map((id) => ({
+    object: id,
+    why: `It needs fencing, but "waitForFencing: false" has turned off the fencing of a node that is missing when the cluster starts.`,
+    command: `cibadmin --delete --xpath '//nvpair[@id="${startupMarkId}"]'`,
+  }));
+}
+
+function findDelayedStart({ cib, placement }: LintEvidence): LintProblem[] {
+  if (!lacksStartupMark(cib) || placement.properties["startup-fencing"] !== undefined) return [];
+  return [
+    {
+      object: "cluster",
+      why: `If it starts while a node is missing, it waits for the fencing of that node, although no resource needs that.`,
+      otherwise: `Run "pulumi up --refresh".`,
+    },
+  ];
 }

@@ -4,7 +4,7 @@ import type { Observation } from "../../cluster/observation";
 import { transact } from "../../cluster/transaction/transact";
 import { refusedChange } from "../../common/errors";
 import { asStrings } from "../../lifecycle/schema";
-import { isMarkedAddress, planAddressMark } from "../../marks/earlyTakeover";
+import { isMarkedAddress, lacksStartupMark, planAddressMark } from "../../marks/earlyTakeover";
 import type { Cib, Primitive } from "../../model/cib";
 import { describeOpenSplit, describeStorage, detectsDuplicate, isStorage, quorumOnly } from "../../model/earlyTakeover";
 import { parsePlacement } from "../../model/placement";
@@ -42,7 +42,9 @@ export async function removeEarlyTakeover(session: ClusterSession, address: Addr
 /** Returns the input as the cluster has it. */
 export function readWaitForFencing(cib: Cib, { id, meta }: Primitive, state: Address): boolean | undefined {
   if (!isEarly(state)) return state.waitForFencing;
-  return !isMarkedAddress(cib, id) || (!mustWait(state) && meta.requires !== quorumOnly.requires);
+  return (
+    !isMarkedAddress(cib, id) || lacksStartupMark(cib) || (!mustWait(state) && meta.requires !== quorumOnly.requires)
+  );
 }
 
 /**

@@ -57,7 +57,8 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    * False: another node takes over as soon as the active one is lost, and the fencing follows. Both may then accept mail
    * for some seconds, each into its own queue. This needs `healthCheck.network`, and is refused with a `spool` or other
    * storage, and where both sides of a split could go on. An IPv6 address still waits. It also raises the default of the
-   * cluster's `load-threshold`. Changing it restarts nothing. It cannot be an Output. Default true.
+   * cluster's `load-threshold`, and turns off `startup-fencing` while no resource needs fencing. Changing it restarts
+   * nothing. It cannot be an Output. Default true.
    */
   waitForFencing?: boolean | undefined;
   /**
