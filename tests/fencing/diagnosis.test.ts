@@ -12,7 +12,9 @@ function remarks(given: Given, more = "", unclean = "") {
   const { cib, placement, now } = evidence(given);
   const nodes = `<nodes>${cib.nodes.map((name) => `<node name="${name}" online="${name !== unclean}" unclean="${name === unclean}"/>`).join("")}</nodes>`;
   const options = `<cluster_options stonith-enabled="${placement.properties["stonith-enabled"]}"/>`;
-  const status = parseStatus(`<pacemaker-result><summary>${options}</summary>${nodes}${more}</pacemaker-result>`);
+  const status = parseStatus(
+    `<pacemaker-result><summary><current_dc present="true" name="node-01" with_quorum="true"/>${options}</summary>${nodes}${more}</pacemaker-result>`,
+  );
   const simulated = parseSimulatedStatus(
     `<pacemaker-result><cluster_status>${nodes}</cluster_status><actions/></pacemaker-result>`,
   );
@@ -141,3 +143,20 @@ for (const { name, resources, properties = {}, constraints = [], levels = [], un
     });
     assert.deepEqual([...new Set(text.match(/^\S+(?= could not be fenced)/gm))], unfenced);
   });
+
+test("an address that does not wait is told to wait for a node that has been missing since the start", () => {
+  const given = {
+    resources:
+      device() +
+      primitive("ip", "ocf:heartbeat:IPaddr2", { values: { requires: "quorum" } }) +
+      primitive("db", "systemd:db"),
+    marks: `<nvpair id="pulumi-no-wait-ip" name="load-threshold" value="10000%"/>`,
+  };
+  assert.match(
+    remarks(given, "", "node-03"),
+    /^node-03 has been missing since the cluster started, .* ip start before its fencing. That fencing is kept for db$/m,
+  );
+  assert.doesNotMatch(remarks({ ...given, marks: "" }, "", "node-03"), /has been missing/);
+  const running = '<resources><resource id="ip" role="Started" active="true"/></resources>';
+  assert.doesNotMatch(remarks(given, running, "node-03"), /has been missing/);
+});

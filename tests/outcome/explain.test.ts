@@ -71,6 +71,11 @@ for (const suite of suites)
       const nodes = seen.nodes.slice(0, 2).map((node, at) => ({ ...node, online: at === 0 }));
       const explanation = explainNotStarted({ ...seen, nodes, quorate: false }, cib, ["smtp_ip"]);
       assert.match(explanation, /start node-02; or, .*"pcs quorum unblock"/);
+      const watchdog = `<cluster_property_set id="w"><nvpair id="w1" name="have-watchdog" value="true"/></cluster_property_set>`;
+      const withDevice = parseCib(
+        `<cib epoch="1" admin_epoch="0" num_updates="0"><configuration><crm_config>${watchdog}</crm_config><resources/></configuration></cib>`,
+      );
+      assert.doesNotMatch(explainNotStarted({ ...seen, nodes, quorate: false }, withDevice, ["smtp_ip"]), /unblock/);
     });
 
     test("does not report a node that has not joined as in standby", () => {

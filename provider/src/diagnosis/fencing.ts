@@ -1,5 +1,6 @@
 /** Finds the nodes that could not be fenced now. It uses only what Pacemaker knows, and logs in to no device. */
 import { fencingNodesOf } from "../fencing/agents";
+import { markedAddresses } from "../marks/earlyTakeover";
 import { readUnfencedNodes } from "../marks/unfenced";
 import { nodesThatMayRun } from "../model/devicePlacement";
 import {
@@ -12,10 +13,13 @@ import {
 } from "../model/fencing";
 import { isTrue } from "../model/placement";
 import { findProperty } from "../model/propertyNames";
+import { findResourcesThatNeedFencing } from "../model/startupFencing";
 import { levelsOf } from "../plan/stonithLevel";
+import { joinWithAnd } from "./causes/evidence";
 import { diagnoseUnusableNodes } from "./causes/notStarted";
 import { commandRemedy, inlineRemedy, type Diagnostic, type Remedy } from "./diagnostic";
 import type { ClusterInspection } from "./inspectCluster";
+import { diagnoseLastNodes } from "./lastNodes";
 
 /** The default of `stonith-max-attempts`. */
 const defaultMaxAttempts = 10;
@@ -30,16 +34,32 @@ export function diagnoseFencing(inspection: ClusterInspection): Diagnostic[] {
   const unclean = diagnoseUnusableNodes(evidence).filter(({ code }) => code === "node-unclean");
   const nodes = evidence.placement.nodes.filter(({ kind }) => kind === "cluster").map(({ name }) => name);
   return [
+    ...diagnoseLastNodes(inspection),
     ...unclean,
     ...nodes.flatMap((node) => {
       if (unclean.some(({ subject }) => subject === node))
-        return [...diagnoseAbandoned(inspection, node), ...diagnoseDevices(inspection, node)];
+        return [
+          ...diagnoseWaitingStart(inspection, node),
+          ...diagnoseAbandoned(inspection, node),
+          ...diagnoseDevices(inspection, node),
+        ];
       const isOnline = status.nodes.some(({ name, online }) => name === node && online);
       return isOnline && nodes.length > 1
         ? [...diagnoseDevices(inspection, node), ...diagnoseLastAttempt(inspection, node)]
         : [];
     }),
   ];
+}
+
+/** Pacemaker starts nothing that it has not probed on an unclean node, whatever the resource requires. */
+function diagnoseWaitingStart({ cib, status, history }: ClusterInspection, node: string): Diagnostic[] {
+  const stopped = markedAddresses(cib).filter((id) => !status.resources.get(id)?.active);
+  if (!status.quorate || stopped.length === 0 || history.some((operation) => operation.node === node)) return [];
+  const needing = findResourcesThatNeedFencing(cib);
+  const text =
+    `${node} has been missing since the cluster started, so "waitForFencing: false" does not let ${joinWithAnd(stopped)} start before its fencing` +
+    (needing.length > 0 ? `. That fencing is kept for ${joinWithAnd(needing)}` : "");
+  return [{ code: "node-unclean", subject: node, nodes: [node], details: ["start"], text }];
 }
 
 function diagnoseAbandoned({ status, evidence }: ClusterInspection, node: string): Diagnostic[] {

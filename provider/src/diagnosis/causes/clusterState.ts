@@ -33,8 +33,9 @@ function readFencingSetup(cib: Cib): { properties: Readonly<Record<string, strin
 export function diagnoseCluster(status: ClusterStatus, cib: Cib): Diagnostic[] {
   const { properties, hasDevice } = cib.memo(readFencingSetup, cib);
   const diagnostics: Diagnostic[] = [];
-  if (!status.quorate && status.quorumPolicy !== "ignore") diagnostics.push(noQuorumDiagnostic(status));
-  if (status.fencing && !hasDevice && !isTrue(properties["have-watchdog"]))
+  const hasWatchdog = isTrue(properties["have-watchdog"]);
+  if (!status.quorate && status.quorumPolicy !== "ignore") diagnostics.push(noQuorumDiagnostic(status, hasWatchdog));
+  if (status.fencing && !hasDevice && !hasWatchdog)
     diagnostics.push({
       code: "no-fencing-device",
       subject: "",
@@ -51,7 +52,7 @@ export function diagnoseCluster(status: ClusterStatus, cib: Cib): Diagnostic[] {
   return diagnostics;
 }
 
-function noQuorumDiagnostic(status: ClusterStatus): Diagnostic {
+function noQuorumDiagnostic(status: ClusterStatus, hasWatchdog: boolean): Diagnostic {
   const policy = status.quorumPolicy ?? "stop";
   const diagnostic: Diagnostic = {
     code: "no-quorum",
@@ -61,7 +62,8 @@ function noQuorumDiagnostic(status: ClusterStatus): Diagnostic {
       `${noQuorumEffects[policy] ?? "runs nothing"} (no-quorum-policy is ${policy})`,
   };
   const peer = findAwaitedPeer(status);
-  if (peer === undefined) return diagnostic;
+  // Two nodes with watchdogs have a quorum device, so the node lacks a vote, and "pcs quorum unblock" would fail.
+  if (peer === undefined || hasWatchdog) return diagnostic;
   const remedy = inlineRemedy(
     ["pcs quorum unblock"],
     (unblock) =>
