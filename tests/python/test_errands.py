@@ -63,20 +63,23 @@ def test_the_orders_survive_their_file():
 def status_with(c='online="true" type="member"', holder="", **gates):
     nodes = "".join(f'<node name="{one}" online="true" type="member"/>' for one in "ab") + f'<node name="c" {c}/>'
     address = f'<resource id="ip" role="Started"><node name="{holder}"/></resource>' if holder else ""
-    attributes = "".join(
-        f'<node name="{node}"><attribute name="check_gate" value="{value}"/></node>' for node, value in gates.items()
+    states = "".join(
+        f"""<node_state uname="{node}"><transient_attributes><instance_attributes>
+            <nvpair name="check_gate" value="{value}"/></instance_attributes></transient_attributes></node_state>"""
+        for node, value in gates.items()
     )
-    return (
-        f"<r><nodes>{nodes}</nodes><resources>{address}</resources><node_attributes>{attributes}</node_attributes></r>"
-    )
+    # The root element stands for that of crm_mon and for that of the CIB.
+    return f"<r><nodes>{nodes}</nodes><resources>{address}</resources><status>{states}</status></r>"
 
 
 def exchange(monkeypatch, value, *statuses):
-    """crm_mon prints each status in turn, and then the last one. Also returns the other commands."""
+    """cibadmin prints each status in turn, and then the last one. Also returns the other commands."""
     waiting, commands, clock = list(statuses), [], [0.0]
 
     def run(argv):
         if argv[0] == "crm_mon":
+            return statuses[0].encode()
+        if argv[0] == "cibadmin":
             return (waiting.pop(0) if waiting[1:] else waiting[0]).encode()
         commands.append(" ".join(argv))
 

@@ -84,20 +84,19 @@ EVENTS: Dict[str, List[Example]] = {
         Example(HOLDS._replace(membership=Membership.WHOLE)),
         Example(HOLDS._replace(rival=Rival.FAILS)),
         Example(HOLDS._replace(has_network=None), HOLDERS),
-        Example(ANSWERED._replace(serves=False), HOLDERS, {"met_at": NOW - 10}),
         *(
             Example(ANNOUNCED._replace(membership=one), HOLDERS, announced_for(10))
             for one in (*NOT_APART, Membership.UNKNOWN)
         ),
     ],
-    "The holder loses its network, or has been paused.": [
-        Example(HOLDS._replace(has_network=False), HOLDERS),
+    "No host answers the holder, it has been paused, or its Postfix fails.": [
+        Example(HOLDS._replace(is_heard=False), HOLDERS, {"until": NOW}),
+        Example(ANSWERED._replace(serves=False), HOLDERS, {"met_at": NOW - 10}),
+        *(Example(ANNOUNCED._replace(serves=False, membership=one), HOLDERS) for one in NOT_APART),
         Example(HOLDS._replace(was_paused=True), HOLDERS),
         Example(ANSWERED._replace(was_paused=True), HOLDERS, {"met_at": NOW - 10}),
     ],
-    "The holder's Postfix fails, and it hears announcements while not apart.": [
-        Example(ANNOUNCED._replace(serves=False, membership=one), HOLDERS) for one in (*NOT_APART, Membership.UNKNOWN)
-    ],
+    "Apart, the holder has served for 2 s, and has heard no other one.": [Example(HOLDS, HOLDERS, {"until": NOW})],
     "The cluster has been whole for 10 s.": [
         Example(HOLDS._replace(membership=Membership.WHOLE), HOLDERS, {"until": NOW})
     ],
@@ -177,6 +176,7 @@ def test_why_a_gate_closes(sight, attribute):
         ),
         pytest.param(ASKING, ALONE, Sight(), 120, ADMITTED, OPEN, id="an admission"),
         pytest.param(TAKEN, *[HOLDS._replace(membership=Membership.WHOLE)] * 2, 10, TAKEN, HOLDING, id="the score"),
+        pytest.param(HOLDING, HOLDS, HOLDS, 2, HOLDING, TAKEN, id="serving"),
         pytest.param(HOLDING, ANSWERED, ANSWERED, 2.5, HOLDING, TAKEN, id="silence"),
         pytest.param(TAKEN, ANNOUNCED, ANNOUNCED, 7, TAKEN, CLOSED, id="patience"),
     ],
@@ -194,6 +194,11 @@ def test_how_long_a_delay_lasts(start, first, then, seconds, before, after):
 def test_a_delay_of_a_later_holder_begins_anew(first, between):
     gate = decide_gate(between, decide_gate(first, Gate(TAKEN), NOW), NOW + 1)
     assert decide_gate(first, gate, NOW + 60).position is TAKEN
+
+
+def test_the_time_in_which_a_holder_is_not_heard_does_not_count_as_service():
+    gate = decide_gate(HOLDS._replace(is_heard=False), Gate(HOLDING), NOW)
+    assert decide_gate(HOLDS, gate, NOW + 2).position is HOLDING
 
 
 @pytest.mark.parametrize(

@@ -131,7 +131,7 @@ test("a relay without quorum", async (t) => {
     assert.deepEqual(await ofAddresses(operations), []);
   });
 
-  await scenario("of two holders that hear each other, the earlier one gives way", async (holder, other) => {
+  await scenario("of two holders that hear each other, one gives way and the other is not restarted", async (holder, other) => {
     await faults.cause(split());
     await sh(lab, other, deafTo(await macOf(lab, holder)));
     await sh(lab, holder, deafTo(await macOf(lab, other)));
@@ -139,10 +139,14 @@ test("a relay without quorum", async (t) => {
     await awaitGate(lab, other, "taken");
     const operations = await Operations.watch(lab);
     await Promise.all([holder, other].map((node) => sh(lab, node, "nft delete table netdev deaf")));
-    await awaitHolders(lab, other);
+    const kept = await eventually("one holder", async () => {
+      const found = await holders(lab);
+      return found.length === 1 ? found[0] : undefined;
+    });
     await faults.undoAll();
-    assert.equal(await awaitWhole(lab), other);
-    assert.deepEqual((await ofAddresses(operations)).sort(), [`stop smtp_ip ${holder}`, `stop smtp_ip6 ${holder}`]);
+    assert.equal(await awaitWhole(lab), kept);
+    const [left] = otherNodes(lab, kept);
+    assert.deepEqual((await ofAddresses(operations)).sort(), [`stop smtp_ip ${left}`, `stop smtp_ip6 ${left}`]);
   });
 
   await scenario("a holder that returns to the cluster takes nothing away", async (holder, other) => {

@@ -40,7 +40,8 @@ def can_own(nodes, number):
         return own.serves()
     joined = [members for members in partitions_of(nodes) if len(members) > 1 and number not in members]
     return not (
-        not own.is_successor
+        own.published != own.gate.attribute()
+        or "dead" in own.faults
         or any(nodes[one].stage == PASSED and nodes[one].gate.position is not Position.CLOSED for one in others)
         or any("dead" in nodes[one].faults and nodes[one].serves() for one in others)
         or any(one in members for one in others for members in joined)

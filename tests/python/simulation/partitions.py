@@ -55,7 +55,7 @@ def with_fault(node, kind):
     if kind == "off":
         return Node(frozenset(KINDS[kind] | node.faults & {"port"}))
     if kind == "dead":
-        node = node._replace(published="", stage=IDLE if node.stage == WAITING else node.stage, is_successor=False)
+        node = node._replace(published="", stage=IDLE if node.stage == WAITING else node.stage)
     return node._replace(faults=node.faults | KINDS[kind])
 
 

@@ -40,8 +40,6 @@ class Node(NamedTuple):
     # The rounds in a row in which another machine has only answered.
     withheld: int = 0
     was_paused: bool = False
-    # Whether the node has been let through its gate, and has been sound since, with a node missing.
-    is_successor: bool = False
 
     def is_heard_holder(self):
         return self.stage == HELD and not self.faults & UNHEARD
@@ -114,6 +112,7 @@ def after_round(setup, nodes, number, partitions):
         rival=rival_of(nodes, number),
         is_outranked=(node.announcer or 0) > setup.macs[number],
         has_network="port" not in node.faults or not setup.has_witness,
+        is_heard="port" not in node.faults,
         serves="hang" not in node.faults,
         was_paused=node.was_paused,
     )
@@ -123,9 +122,7 @@ def after_round(setup, nodes, number, partitions):
     is_withheld = sight.rival in (Rival.ANSWERS, Rival.FAILS) and node.gate.position is not Position.ASKING
     withheld = min(node.withheld + 1, WITHHELD_ANNOUNCEMENTS - 1) if is_withheld else 0
     stage = PASSED if is_answered else node.stage
-    is_over = stage == IDLE or sight.membership is Membership.WHOLE or node.was_paused or node.faults - {"split"}
-    is_successor = (node.is_successor or (is_answered and gate.position is Position.ADMITTED)) and not is_over
-    new = Node(node.faults, stage, node.published, aged(gate), withheld=withheld, is_successor=is_successor)
+    new = Node(node.faults, stage, node.published, aged(gate), withheld=withheld)
     nodes = (*nodes[:number], new, *nodes[number + 1 :])
     is_announcing = gate.position is node.gate.position and rules.announces(sight, gate, 0)
     return announced(setup, nodes, number) if is_announcing else nodes

@@ -56,24 +56,21 @@ def exchange_with_pacemaker(attribute: str, node: str, value: str, address: str)
     The DC learns of the attribute and of the end of the gate's start through the CIB, and so in this order.
     """
 
-    def published(owner: str = node) -> str:
-        pair = status.find(f"node_attributes/node[@name='{owner}']/attribute[@name='{attribute}']")
-        return "" if pair is None else pair.get("value", "")
-
-    status = cluster.read_status()
-    if published() != value:
+    status = cluster.Status("", "")
+    if status.attributes(node).get(attribute, "") != value:
         cluster.publish(attribute, node, value)
         end = time.monotonic() + 1
-        while published() != value and time.monotonic() < end:
+        while status.attributes(node).get(attribute, "") != value and time.monotonic() < end:
             time.sleep(POLL_SECONDS)
-            status = cluster.read_status()
-    members = status.findall("nodes/node[@type='member']")
+            status.cib = cluster.read_cib()
+    members = status.listed.findall("nodes/node[@type='member']")
     present = {
         one.get("name", "")
-        for one in status.findall("nodes/node[@online='true']")
+        for one in status.listed.findall("nodes/node[@online='true']")
         if "true" not in (one.get("pending"), one.get("unclean"))
     }
-    others = cluster.nodes_of(cluster.elements_of(status, address)) & present - {node}
+    others = cluster.nodes_of(cluster.elements_of(status.listed, address)) & present - {node}
     # A node that gives way to a machine outside of this partition hands nothing over.
-    others = {one for one in others if published(one) != SERVED}
-    return [published(), sum(one.get("name") not in present for one in members), bool(others)]
+    runs_elsewhere = any(status.attributes(one).get(attribute) != SERVED for one in others)
+    missing_nodes = sum(one.get("name") not in present for one in members)
+    return [status.attributes(node).get(attribute, ""), missing_nodes, runs_elsewhere]

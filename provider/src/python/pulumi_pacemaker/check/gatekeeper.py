@@ -59,6 +59,7 @@ class Gatekeeper:
         self.orders = orders_from(read_brief()[0])
         self.sights = Sights(self.orders, self.patience)
         self.gate, self.published = gate_from(self.orders.published), self.orders.published
+        self.misses = 0 if self.orders.serves else self.settings.failures
         self.sights.forget(time.monotonic())
         while True:
             text, is_monitored = read_brief()
@@ -91,7 +92,7 @@ class Gatekeeper:
         if lateness >= 0:
             self.next_round = time.monotonic() + pace.seconds
             if position not in (Position.OPEN, Position.ADMITTED):
-                self.sights.ask(tests_network=position is not Position.HOLDING)
+                self.sights.ask(tests_network=position is not Position.HOLDING or self.orders.lacks_node)
                 time.sleep(ANSWER_SECONDS)
         now = time.monotonic()
         self.sights.listen(now)
@@ -103,6 +104,7 @@ class Gatekeeper:
             rival=self.sights.rival(pace, now),
             is_outranked=self.sights.is_outranked(),
             has_network=self.sights.has_network(pace, self.missing_nodes, now),
+            is_heard=self.sights.is_heard(),
             serves=self.misses < self.settings.failures,
             was_paused=lateness > PAUSE_SECONDS,
         )
@@ -136,6 +138,8 @@ class Gatekeeper:
             apart = Membership.PARTIAL if runs_elsewhere else Membership.APART
             self.membership = apart if self.missing_nodes else Membership.WHOLE
         elif answer is not None:
+            # A Pacemaker that starts anew has no attributes.
+            self.published = ""
             # The gate asks only while a node is missing. Otherwise Pacemaker could not act on any outcome.
             self.membership = Membership.APART if self.gate.position is Position.ASKING else Membership.UNKNOWN
         if is_serving is not None:
@@ -166,4 +170,5 @@ class Gatekeeper:
             return 0 if self.membership is not Membership.UNKNOWN else URGENT_SECONDS
         if gate.position in PACES or sight.is_held and (sight.rival is Rival.ANNOUNCES or gate.is_quiet(now)):
             return URGENT_SECONDS
-        return CALM_SECONDS if gate.position is Position.TAKEN or gate.met_at is not None else None
+        is_watchful = gate.position is Position.TAKEN or gate.met_at is not None or self.orders.lacks_node
+        return CALM_SECONDS if sight.is_held and is_watchful else None

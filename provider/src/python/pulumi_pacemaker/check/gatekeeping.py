@@ -22,11 +22,13 @@ class Orders(NamedTuple):
     unit: str
     request: Request
     scope: Scope
+    lacks_node: bool = False
 
 
 def orders_from(text: str) -> Orders:
     fields: List[Any] = json.loads(text)
-    return Orders._make([*fields[:-2], Request._make(fields[-2]), Scope._make(fields[-1])])
+    orders = Orders._make(fields)
+    return orders._replace(request=Request._make(orders.request), scope=Scope._make(orders.scope))
 
 
 class Gatekeeping(Watching):

@@ -64,7 +64,8 @@ class Monitor:
         request = self.attempts.request(Role.RUNNING)._replace(is_thorough=False, is_quiet=True)
         published = self.stepper.status.attributes(self.node).get(self.gatekeeping.attribute(), "")
         serves = not serves_nobody(decision.memory.evidence.failure().grade)
-        return Orders(time.monotonic(), serves, published, self.attempts.unit(), request, self.stepper.brief.scope)
+        unit, brief = self.attempts.unit(), self.stepper.brief
+        return Orders(time.monotonic(), serves, published, unit, request, brief.scope, not brief.are_all_online)
 
     def crashed(self) -> Tuple[str, ...]:
         return tuple(sorted(recovery.awaiting_retry(self.stepper.status, self.settings.service, self.node)))

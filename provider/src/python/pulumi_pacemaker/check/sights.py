@@ -14,6 +14,10 @@ from pulumi_pacemaker.network.sensor import MOST_WITNESSES
 
 # A switch may take half a minute to forward frames on a link that has come back.
 FORWARDING_SECONDS = 35
+# A holder must notice that it is not heard before another node can take over.
+UNHEARD_ROUNDS = 2
+# A holder that nobody answers looks for new neighbours after this many rounds. Its clients may be on the segment.
+RENEWAL_ROUNDS = 5
 
 
 class Pace(NamedTuple):
@@ -64,7 +68,8 @@ class Sights:
             self.lookout.ask(self.hosts() if is_in_doubt else [], self.scope.floating)
 
     def hosts(self) -> List[str]:
-        if self.witnesses is None:
+        is_stale = self.lookout and self.lookout.silence % RENEWAL_ROUNDS == RENEWAL_ROUNDS - 1 and self.is_held()
+        if self.witnesses is None or is_stale:
             family = kernel.family_of(self.address)
             self.witnesses = kernel.known_neighbours(self.own.interface, family, self.scope.floating)
         return [*self.own.gateways, *self.witnesses[: 2 * MOST_WITNESSES]]
@@ -90,6 +95,9 @@ class Sights:
 
     def is_outranked(self) -> bool:
         return self.lookout is not None and self.lookout.announcer > self.lookout.port.link.mac
+
+    def is_heard(self) -> bool:
+        return self.own.fault not in NO_LINK and (self.lookout is None or self.lookout.silence < UNHEARD_ROUNDS)
 
     def has_network(self, pace: Pace, missing_nodes: int, now: float) -> Optional[bool]:
         """Without a host that must answer, silence proves nothing. Some of the neighbours are the missing nodes."""

@@ -24,6 +24,8 @@ QUIET_SECONDS = 2.5
 # smaller Ethernet address has left before the second time ends. That one is for a machine that cannot give way.
 OUTRANKED_SECONDS = 3
 PATIENCE_SECONDS = 7
+# A holder that has been heard for this long has also heard any other one.
+STEADY_SECONDS = 2
 # The score of a later holder outlasts the return of its peers by this time, in which Pacemaker probes them.
 PROBE_SECONDS = 10
 
@@ -39,7 +41,7 @@ class Position(str, Enum):
     CLOSED = "closed"
     # The node has the address, and another one may have taken over since it got it.
     HOLDING = "holding"
-    # The node has taken the address while a node was missing, and has been in touch with its network since.
+    # The node has the clients while a node is missing: it has just taken over, or has served without a break.
     TAKEN = "taken"
 
 
@@ -78,6 +80,8 @@ class Sight(NamedTuple):
     is_outranked: bool = False
     # Whether this node reaches its network. It is None while that is not known.
     has_network: Optional[bool] = None
+    # Whether any host has answered the holder lately. Unlike `has_network`, this needs a proof.
+    is_heard: bool = True
     # Whether the Postfix of this node serves any client.
     serves: bool = True
     # Whether this process has just been suspended.
@@ -88,7 +92,7 @@ class Gate(NamedTuple):
     position: Position = Position.OPEN
     # Why the gate is closed.
     reason: str = ""
-    # When the position ends by itself: for CLOSED at the earliest, and for ADMITTED and TAKEN at the latest.
+    # When the position ends by itself: for CLOSED at the earliest, and for the others at the latest.
     until: Optional[float] = None
     fresh_until: Optional[float] = None
     # Since when the holder hears another machine at the address, and since when that announces it.
@@ -144,25 +148,27 @@ def with_address(sight: Sight, gate: Gate, now: float) -> Gate:
         return Gate(Position.TAKEN) if sight.rival in (Rival.NONE, Rival.FAILS) else gate
     if gate.position not in (Position.HOLDING, Position.TAKEN):
         return Gate(Position.HOLDING if gate.position is Position.OPEN else Position.TAKEN)
-    if sight.was_paused or (sight.rival is Rival.ANNOUNCES and not sight.serves):
+    if sight.was_paused or not sight.is_heard or not sight.serves:
         # Another machine may have taken over, also one that this node has met before.
         gate = Gate(Position.HOLDING)
     gate = gate._replace(
         met_at=None if sight.rival in (Rival.UNKNOWN, Rival.NONE) else kept_or(gate.met_at, now),
         announced_at=kept_or(gate.announced_at, now) if sight.rival is Rival.ANNOUNCES else None,
     )
-    if gate.position is Position.TAKEN:
-        gate = gate._replace(until=kept_or(gate.until, now + PROBE_SECONDS))
-        if sight.has_network is False or has_come(now, gate.until):
-            gate = gate._replace(position=Position.HOLDING, until=None)
-        elif sight.membership is not Membership.WHOLE:
-            gate = gate._replace(until=None)
-    if sight.membership is not Membership.APART:
-        return gate
-    if gate.announced_at is not None and now >= gate.announced_at + patience_of(sight, gate):
+    is_apart = sight.membership is Membership.APART
+    if is_apart and gate.announced_at is not None and now >= gate.announced_at + patience_of(sight, gate):
         return Gate(Position.CLOSED, SERVED)
-    # A holder that announces the address in spite of another machine has the clients from then on.
-    return gate._replace(position=Position.TAKEN) if gate.met_at is not None and announces(sight, gate, now) else gate
+    if gate.position is Position.TAKEN:
+        return changed_after(gate, sight.membership is Membership.WHOLE, PROBE_SECONDS, Position.HOLDING, now)
+    # A holder that announces the address has the clients: at once in spite of another machine, and else after a while.
+    has_clients = is_apart and sight.is_heard and announces(sight, gate, now)
+    return changed_after(gate, has_clients, STEADY_SECONDS if gate.met_at is None else 0, Position.TAKEN, now)
+
+
+def changed_after(gate: Gate, condition: bool, seconds: float, position: Position, now: float) -> Gate:
+    """The gate gets the position once the condition has held for this long."""
+    until = kept_or(gate.until, now + seconds) if condition else None
+    return gate._replace(position=position, until=None) if has_come(now, until) else gate._replace(until=until)
 
 
 def patience_of(sight: Sight, gate: Gate) -> float:
