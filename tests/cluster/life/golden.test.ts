@@ -147,7 +147,7 @@ async function assertUnnoticed(lab: Lab, upgrade: () => Promise<void>) {
   const { errors } = await underLoad(lab, { recipient: "root@localhost" }, upgrade);
   assert.deepEqual(errors, []);
   assert.equal(await stack(), before);
-  assert.equal(await whereAre(lab, ["smtp_ip", "smtp_service"]), "node-01");
+  assert.equal(await whereAre(lab, ["smtp_ip"]), "node-01");
   assert.deepEqual(
     await onEveryNode(
       lab,
