@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { freshMachines } from "../../../harness/cluster";
 import { Guide, monitoringHost, prepareMachines, runOn, type SetUp } from "../../../harness/production/guide";
-import { issuedSerial, serialCommand, servedSerial } from "../../../harness/production/observe";
+import { awaitAlerts, issuedSerial, serialCommand, servedSerial } from "../../../harness/production/observe";
 import { startPebble } from "../../../harness/production/pebble";
 import { prepareLabs, type Lab, type Suite } from "../../../lab";
 import { quoteArgv } from "../../../provider/src/common/quote";
@@ -70,9 +70,11 @@ export async function editRules(lab: Lab, expression: string): Promise<void> {
   await runOn(lab, monitoringHost, `sed -i '${expression}' /etc/prometheus/*.yml; systemctl reload prometheus`);
 }
 
-/** Follows the section "Alerts". The alerts then fire without their delay. */
+/** Follows the section "Alerts", and waits until there is none. From then on, they fire without their delay. */
 export async function installAlerts(lab: Lab, guide: Guide): Promise<void> {
   await guide.follow("Alerts", monitoringHost);
   await guide.follow("Alerts", monitoringHost);
+  // A reload would end a Prometheus that is still starting.
+  await awaitAlerts(lab);
   await editRules(lab, "/^ *for: /d; s/evaluation_interval: 15s/evaluation_interval: 2s/");
 }

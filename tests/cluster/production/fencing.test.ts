@@ -48,10 +48,7 @@ for (const suite of onlyOn("bookworm"))
     // The probe of the alerts needs STARTTLS.
     await deployCertificate(lab, guide);
     guide.take("Renewal");
-    await t.test("a healthy cluster has no alert", async () => {
-      await installAlerts(lab, guide);
-      await awaitAlerts(lab);
-    });
+    await t.test("a healthy cluster has no alert", () => installAlerts(lab, guide));
 
     await t.test("a BMC that is away is reported, until its device is cleaned up", async () => {
       await bmcs.fail("node-02");
