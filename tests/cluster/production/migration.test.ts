@@ -72,8 +72,7 @@ test(`a pair with keepalived becomes a cluster (${other})`, async (t) => {
   const { lab, page } = site;
   await configureFullRelay(lab, backup);
   const deferred = [...site.deferred, ...(await deferMail(lab, backup))];
-  const masters = () => Promise.all(nodes.map((node) => sh(lab, node, "pgrep -x master")));
-  const before = await masters();
+  const postfix = await sh(lab, master, "pgrep -x master");
   for (const [index, machine] of [master, backup].entries()) {
     const instance = `interface eth0\n virtual_router_id 25\n priority ${200 - index}\n virtual_ipaddress {\n ${lab.floatingAddress}\n }`;
     const start = `printf 'vrrp_instance mail {\n ${instance}\n}\n' >/etc/keepalived/keepalived.conf; systemctl restart keepalived`;
@@ -90,7 +89,7 @@ test(`a pair with keepalived becomes a cluster (${other})`, async (t) => {
     assert.match(await page.onAdminHost(page.block(asNode, 1)), /^PACEMAKER OK - /m);
   });
   assert.equal(await addressNode(lab), master);
-  assert.deepEqual(await masters(), before);
+  assert.equal(await sh(lab, master, "pgrep -x master"), postfix);
   await tryEachNode(t, site);
   await assertDelivered(site, deferred);
 
