@@ -32,6 +32,7 @@ class World:
         # What the gatekeeper of the other machine sends once a second.
         self.others_frames = []
         self.orders, self.has_ended, self.duplicates = ORDERS, False, Mock()
+        self.kill_hung_daemons = Mock()
         self.nothing = os.open(os.devnull, os.O_RDONLY)
         clock = SimpleNamespace(monotonic=lambda: self.now, sleep=self.wait)
         monkeypatch.setenv("OCF_RESKEY_CRM_meta_on_node", "a")
@@ -46,6 +47,7 @@ class World:
             signal=Mock(),
             syslog=Mock(),
             duplicates=self.duplicates,
+            kill_hung_daemons=self.kill_hung_daemons,
             packets_of=lambda _: ["the tables have changed"],
             exchange_with_pacemaker=self.exchange,
             takes_mail=lambda request, _: self.other_greets if request.role == "remote" else self.serves,
@@ -225,7 +227,8 @@ def test_a_holder_whose_monitor_has_failed_asks_but_does_not_announce(world):
     yield 3
     world.announcements()
     yield 5
-    assert set(world.wire.sent) == {arp(1, OWN_MAC, OWN, ADDRESS)}
+    assert arp(1, OWN_MAC, OWN, ADDRESS) in world.wire.sent
+    assert world.announcements() == 0
 
 
 @story
@@ -250,3 +253,34 @@ def test_without_monitors_the_gatekeeper_of_a_standby_ends(monkeypatch, tmp_path
     world.has_pacemaker = False
     world.run(iter([5]))
     assert world.has_ended
+
+
+@story
+def test_a_standby_looks_for_hung_daemons_only_after_the_announcements_have_ended(world):
+    yield 30
+    world.other_holds(announces=True)
+    yield 30
+    world.other_dies()
+    yield 4
+    assert not world.kill_hung_daemons.called
+    yield 4
+    assert world.kill_hung_daemons.called
+
+
+@story
+def test_a_holder_looks_for_hung_daemons_only_while_it_does_not_serve(world):
+    world.wire.hold(ADDRESS)
+    yield 30
+    assert not world.kill_hung_daemons.called
+    world.serves = False
+    yield 8
+    assert world.kill_hung_daemons.called
+
+
+@story
+def test_a_new_gatekeeper_does_not_announce_a_postfix_that_has_failed(world):
+    world.wire.hold(ADDRESS)
+    world.serves = False
+    world.orders = ORDERS._replace(at=world.now, serves=False)
+    yield 1.9
+    assert world.announcements() == 0

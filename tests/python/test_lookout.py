@@ -109,7 +109,7 @@ class Rounds:
 
     def hear(self, *packets):
         self.now += 1
-        self.sights.ask(tests_network=True)
+        self.sights.ask()
         self.wire.waiting += packets
         self.sights.listen(self.now)
 
@@ -209,7 +209,9 @@ def test_a_link_without_ethernet_addresses_keeps_the_gate_open(wire):
 def test_the_holder_asks_from_its_own_address_and_announces_each_address_that_it_has(wire):
     wire.hold(ADDRESS)
     rounds = Rounds(wire)
-    rounds.sights.ask(tests_network=False)
+    rounds.hear()
+    wire.sent.clear()
+    rounds.sights.ask()
     rounds.sights.announce()
     assert wire.sent == [arp(1, OWN_MAC, OWN, ADDRESS), announcement(OWN_MAC)]
     wire.hold(ADDRESS, SECOND)

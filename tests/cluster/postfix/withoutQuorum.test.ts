@@ -122,6 +122,17 @@ test("a relay without quorum", async (t) => {
     },
   );
 
+  await scenario("a hung Pacemaker does not keep the address on a node without a link", async (holder, other) => {
+    await faults.cause({ kind: "stall", node: holder, service: "pacemaker" });
+    await faults.cause({ kind: "link", node: holder, network: "service", keepsCarrier: false });
+    await eventually(
+      "the address on the other node",
+      async () => (await holders(lab)).includes(other) || undefined,
+      60,
+    );
+    assert.match(await banner(lab), new RegExp(other));
+  });
+
   await scenario("nothing moves while the switch is away", async (holder, other) => {
     const operations = await Operations.watch(lab);
     await faults.cause({ kind: "switch", keepsCarrier: true });
@@ -131,23 +142,26 @@ test("a relay without quorum", async (t) => {
     assert.deepEqual(await ofAddresses(operations), []);
   });
 
-  await scenario("of two holders that hear each other, one gives way and the other is not restarted", async (holder, other) => {
-    await faults.cause(split());
-    await sh(lab, other, deafTo(await macOf(lab, holder)));
-    await sh(lab, holder, deafTo(await macOf(lab, other)));
-    await awaitHolders(lab, holder, other);
-    await awaitGate(lab, other, "taken");
-    const operations = await Operations.watch(lab);
-    await Promise.all([holder, other].map((node) => sh(lab, node, "nft delete table netdev deaf")));
-    const kept = await eventually("one holder", async () => {
-      const found = await holders(lab);
-      return found.length === 1 ? found[0] : undefined;
-    });
-    await faults.undoAll();
-    assert.equal(await awaitWhole(lab), kept);
-    const [left] = otherNodes(lab, kept);
-    assert.deepEqual((await ofAddresses(operations)).sort(), [`stop smtp_ip ${left}`, `stop smtp_ip6 ${left}`]);
-  });
+  await scenario(
+    "of two holders that hear each other, one gives way and the other is not restarted",
+    async (holder, other) => {
+      await faults.cause(split());
+      await sh(lab, other, deafTo(await macOf(lab, holder)));
+      await sh(lab, holder, deafTo(await macOf(lab, other)));
+      await awaitHolders(lab, holder, other);
+      await awaitGate(lab, other, "taken");
+      const operations = await Operations.watch(lab);
+      await Promise.all([holder, other].map((node) => sh(lab, node, "nft delete table netdev deaf")));
+      const kept = await eventually("one holder", async () => {
+        const found = await holders(lab);
+        return found.length === 1 ? found[0] : undefined;
+      });
+      await faults.undoAll();
+      assert.equal(await awaitWhole(lab), kept);
+      const [left] = otherNodes(lab, kept);
+      assert.deepEqual((await ofAddresses(operations)).sort(), [`stop smtp_ip ${left}`, `stop smtp_ip6 ${left}`]);
+    },
+  );
 
   await scenario("a holder that returns to the cluster takes nothing away", async (holder, other) => {
     await faults.cause({ kind: "freeze", node: holder, isSilent: true });

@@ -20,6 +20,7 @@ from pulumi_pacemaker.decision.facts import Settings
 from pulumi_pacemaker.decision.gate import Gate, Membership, Position, Rival, Sight, announces, decide_gate, gate_from
 from pulumi_pacemaker.network import kernel
 from pulumi_pacemaker.network.frames import packets_of
+from pulumi_pacemaker.pacemaker.daemons import kill_hung_daemons
 from pulumi_pacemaker.pacemaker.ocf import option, state_folder
 
 # Clients wait for the first test. A closed gate is in less of a hurry, and so outlasts a few lost frames.
@@ -34,6 +35,8 @@ URGENT_SECONDS = 0.5
 CALM_SECONDS = 5
 # A machine without a gatekeeper gets this much more time to show that it takes mail than the check would give it.
 MARGIN_SECONDS = 2
+# If no node has served for this long, a hung Pacemaker may be the cause.
+OUTAGE_SECONDS = 4
 
 
 class Gatekeeper:
@@ -48,7 +51,8 @@ class Gatekeeper:
         self.membership, self.missing_nodes = Membership.UNKNOWN, 0
         # The tests of this node's Postfix that have failed in a row.
         self.misses = 0
-        self.next_round = time.monotonic()
+        self.next_round = self.served_at = time.monotonic()
+        self.unblocking = Errand(30)
 
     def keep(self, read_brief: Callable[[], Tuple[str, bool]]) -> None:
         """`read_brief` returns the orders, and whether monitors still follow."""
@@ -75,7 +79,7 @@ class Gatekeeper:
                 self.sights.update(self.orders, kernel.read_tables())
 
     def errands(self) -> Tuple[Errand, ...]:
-        return self.exchange, self.own_test, self.remote_test
+        return self.exchange, self.own_test, self.remote_test, self.unblocking
 
     def follow(self, orders: Orders) -> None:
         earlier, self.orders = self.orders, orders
@@ -92,7 +96,7 @@ class Gatekeeper:
         if lateness >= 0:
             self.next_round = time.monotonic() + pace.seconds
             if position not in (Position.OPEN, Position.ADMITTED):
-                self.sights.ask(tests_network=position is not Position.HOLDING or self.orders.lacks_node)
+                self.sights.ask()
                 time.sleep(ANSWER_SECONDS)
         now = time.monotonic()
         self.sights.listen(now)
@@ -117,6 +121,7 @@ class Gatekeeper:
         if sight.is_asked and self.gate.position is not Position.ASKING and self.published == self.gate.attribute():
             remove(self.request)
         self.start_errands(sight, now)
+        self.unblock_pacemaker(sight, now)
 
     def enter(self, earlier: Gate, sight: Sight, now: float) -> None:
         position = self.gate.position
@@ -162,6 +167,18 @@ class Gatekeeper:
         if not sight.is_held and self.gate.position is Position.CLOSED and sight.rival in (Rival.ANSWERS, Rival.FAILS):
             request = orders.request._replace(role="remote", accept_seconds=self.patience, reply_seconds=self.patience)
             self.remote_test.repeat(lambda: takes_mail(request, orders.unit), settings.interval)
+
+    def unblock_pacemaker(self, sight: Sight, now: float) -> None:
+        """A kill needs two proofs: no node serves, and the daemon does not answer."""
+        self.unblocking.result()
+        if sight.is_held:
+            is_outage = not sight.serves or sight.has_network is False
+        else:
+            is_outage = self.sights.has_ever_heard_holder()
+        if sight.rival is Rival.ANNOUNCES or not is_outage:
+            self.served_at = now
+        elif now >= self.served_at + OUTAGE_SECONDS:
+            self.unblocking.repeat(kill_hung_daemons, OUTAGE_SECONDS)
 
     def pause_of_exchange(self, sight: Sight, now: float) -> Optional[float]:
         """Returns None while the gate has no use for Pacemaker, as in a whole cluster."""

@@ -62,9 +62,10 @@ class Sights:
         if self.lookout:
             self.lookout.forget()
 
-    def ask(self, tests_network: bool) -> None:
+    def ask(self) -> None:
+        """As a rule, the answers to the watcher's requests show that this node is heard."""
         if self.lookout:
-            is_in_doubt = tests_network and (self.lookout.unanswered > 0 or self.lookout.claimant is None)
+            is_in_doubt = self.lookout.silence > 0 or not self.lookout.has_heard
             self.lookout.ask(self.hosts() if is_in_doubt else [], self.scope.floating)
 
     def hosts(self) -> List[str]:
@@ -95,6 +96,9 @@ class Sights:
 
     def is_outranked(self) -> bool:
         return self.lookout is not None and self.lookout.announcer > self.lookout.port.link.mac
+
+    def has_ever_heard_holder(self) -> bool:
+        return self.lookout is not None and bool(self.lookout.announcers)
 
     def is_heard(self) -> bool:
         return self.own.fault not in NO_LINK and (self.lookout is None or self.lookout.silence < UNHEARD_ROUNDS)
