@@ -2,10 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { isDeepStrictEqual } from "node:util";
 import { costFigure, costMeasures } from "../../bench/costFigures";
-import { keepalivedRows } from "../../bench/keepalived/table";
-import { fencingRows } from "../../bench/page";
 import { publishedFolder } from "../../bench/publish";
 import { twoNodeIdleRatio } from "../../bench/ratios";
 import { readResults } from "../../bench/results";
@@ -38,22 +35,13 @@ describe("the README's figures are the recorded ones", () => {
         .slice(1, -1)
         .map((cell) => cell.trim());
     const tables = (section.match(/(^\|.*\n)+/gm) ?? []).map((table) => table.trim().split("\n").map(cellsOf));
-    const run = figures.parts.get("two-nodes");
-    if (run) {
-      assert.deepEqual(
-        tables.map(([head, , ...rows]) => [head, ...rows]),
-        [[twoNodeHead, ...twoNodeRows(figures)]],
-      );
-      assert.deepEqual(run.failures, []);
-      assert.ok(run.rounds >= 3);
-    } else {
-      const recorded = [keepalivedRows(figures).filter((row) => !row.includes("-")), fencingRows(figures)];
-      for (const [, , ...rows] of tables)
-        assert.ok(
-          recorded.some((one) => isDeepStrictEqual(one, rows)),
-          section,
-        );
-    }
+    assert.deepEqual(
+      tables.map(([head, , ...rows]) => [head, ...rows]),
+      [[twoNodeHead, ...twoNodeRows(figures)]],
+    );
+    const run = figures.parts.get("two-nodes")!;
+    assert.deepEqual(run.failures, []);
+    assert.ok(run.rounds >= 3);
   });
 
   test("in its text", () => {
