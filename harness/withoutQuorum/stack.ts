@@ -2,8 +2,8 @@
 import type { TestContext } from "node:test";
 import { withoutQuorum } from "../../examples/from-scratch/withoutQuorum";
 import type { Lab, Suite } from "../../lab";
-import { addServiceNetwork, serviceFloatingAddress, serviceInterface } from "../../lab/serviceNetwork";
-import { freshMachines, makeProject, oneSuite, onEveryNode, succeeded, type Project } from "../cluster";
+import { addServiceNetwork, serviceFloatingAddress } from "../../lab/serviceNetwork";
+import { freshMachines, makeProject, oneSuite, succeeded, type Project } from "../cluster";
 import { deliveryInputs } from "../delivery/stack";
 import { everywhere, waitForResults } from "../postfix/stack";
 
@@ -42,26 +42,6 @@ new pacemaker.SmtpStack(
 );`;
 }
 
-/**
- * A container may not write below /proc/sys, where the gatekeeper of a machine suspends duplicate address detection.
- * This folder belongs to the container's own network namespace, which keeps its settings over a power cut.
- */
-const ipv6Settings = "/proc/sys/net/ipv6/conf";
-const allowIpv6Settings = `
-cat >/etc/systemd/system/lab-ipv6-settings.service <<'END'
-[Unit]
-Before=pacemaker.service
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=mount --bind ${ipv6Settings} ${ipv6Settings}
-ExecStart=mount -o remount,bind,rw ${ipv6Settings}
-ExecStart=sh -c 'echo 1 >${ipv6Settings}/${serviceInterface}/accept_dad'
-[Install]
-WantedBy=multi-user.target
-END
-systemctl enable --quiet --now lab-ipv6-settings`;
-
 export interface DeployedRelay {
   /** Its floating address is on the service network. */
   readonly lab: Lab;
@@ -71,7 +51,6 @@ export interface DeployedRelay {
 /** Gives machines of the stage "installed" the service network, and deploys the program. */
 export async function deployRelayOn(t: TestContext, machines: Lab, options: RelayOptions = {}): Promise<DeployedRelay> {
   const lab = await addServiceNetwork(machines);
-  await onEveryNode(lab, allowIpv6Settings);
   const project = await makeProject(t, lab, { program: relayProgram(options) });
   succeeded(await project.up([], { timeoutSeconds: 900 }));
   await waitForResults(lab, everywhere(lab, "passed"));
