@@ -145,7 +145,7 @@ const fencingProperty = ({ placement }: LintEvidence) => findProperty(placement.
 
 const fencingRemedy = (name: string): string =>
   `Declare a StonithDevice, and "${name}": true in ClusterProperties; or run "pcs stonith create", then "pcs property set ` +
-  `${name}=true".`;
+  `${name}=true". A relay with a queue on each node can have "waitForQuorum: false" instead.`;
 
 const enabledDevices = ({ cib, placement, now }: LintEvidence) => enabledFencingDevices(cib, placement, now);
 
