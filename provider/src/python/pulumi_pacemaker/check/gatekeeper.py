@@ -34,7 +34,7 @@ PAUSE_SECONDS = 1
 URGENT_SECONDS = 0.5
 CALM_SECONDS = 5
 # A machine without a gatekeeper gets this much more time to show that it takes mail than the check would give it.
-MARGIN_SECONDS = 2
+MARGIN_SECONDS = 1
 # If no node has served for this long, a hung Pacemaker may be the cause.
 OUTAGE_SECONDS = 4
 
