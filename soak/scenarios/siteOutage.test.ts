@@ -85,4 +85,22 @@ for (const suite of bothSuites("bookworm"))
       assert.equal(await query(lab, last, "pidof corosync master"), before);
       assert.deepEqual(await remarksOn(project), []);
     });
+
+    await t.test(
+      "one update replaces the watchdog and the BMCs by waitForQuorum: false, and restarts nothing",
+      async () => {
+        const activity = async () => ({
+          resets: nodes.map((node) => resetsOf(lab, node).length),
+          masters: await Promise.all(nodes.map((node) => query(lab, node, "pidof master"))),
+          stops: await logOf(last, "Result of stop operation for smtp_ip"),
+        });
+        const before = await activity();
+        for (const key of ["watchdog", "fencing"]) succeeded(await project.pulumi(["config", "rm", key]));
+        await project.configure({ waitForQuorum: "false" });
+        succeeded(await update(project));
+        assert.equal(await awaitStandbys(lab), last);
+        assert.deepEqual(await activity(), before);
+        assert.deepEqual(await remarksOn(project), []);
+      },
+    );
   });

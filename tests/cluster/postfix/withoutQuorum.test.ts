@@ -1,17 +1,17 @@
 /** `waitForQuorum: false` on two nodes with an IPv4 and an IPv6 address. The soak draws the combinations of faults. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { banner, eventually, remembered, succeeded } from "../../../harness/cluster";
+import { banner, eventually, freshMachines, oneSuite, remembered, succeeded } from "../../../harness/cluster";
 import { underLoad } from "../../../harness/delivery/load";
 import { recipient } from "../../../harness/delivery/stack";
 import { Operations } from "../../../harness/life/operations";
 import { startRelay } from "../../../harness/mail/relay";
 import { assertWhole, holders, macOf } from "../../../harness/network/stack";
-import { otherNodes, sh } from "../../../harness/postfix/stack";
+import { addressNode, everywhere, otherNodes, sh, waitForResults } from "../../../harness/postfix/stack";
 import { Faults, type Fault } from "../../../harness/withoutQuorum/faults";
-import { deployRelay, relayProgram } from "../../../harness/withoutQuorum/stack";
+import { deployRelay, deployRelayOn, relayProgram } from "../../../harness/withoutQuorum/stack";
 import type { Lab } from "../../../lab";
-import { families } from "../../../lab/serviceNetwork";
+import { families, onServiceNetwork, serviceFloatingAddress } from "../../../lab/serviceNetwork";
 
 const gateOf = async (lab: Lab, node: string) =>
   (await sh(lab, node, `crm_attribute -q -l reboot -N ${node} -n smtp_check_gate -G 2>/dev/null || :`)).trim();
@@ -41,8 +41,8 @@ const ofAddresses = async (operations: Operations) => (await operations.words())
 
 /** The node has no free smtpd for as long as this process lives, and so greets nobody. */
 const occupy = `python3 -c '
-import socket, time
-open("/run/occupier", "w").write(str(__import__("os").getpid()))
+import os, socket, time
+open("/run/occupier", "w").write(str(os.getpid()))
 held = [socket.create_connection(("127.0.0.1", 25)) for _ in range(120)]
 time.sleep(120)' </dev/null >/dev/null 2>&1 &`;
 
@@ -100,7 +100,7 @@ test("a relay without quorum", async (t) => {
       await faults.cause({ kind: "deadPacemaker", node: holder });
       await awaitGate(lab, other, "served");
       await sh(lab, holder, occupy);
-      // This is twice the time that a holder without a gatekeeper would get.
+      // A holder without a gatekeeper would get 7 s.
       await assert.rejects(banner(lab, 14));
       assert.deepEqual([await gateOf(lab, other), await holders(lab)], ["served", [holder]]);
       await sh(lab, holder, "kill $(cat /run/occupier)");
@@ -214,4 +214,44 @@ test("a relay without quorum", async (t) => {
       succeeded(await project.up());
     }),
   );
+});
+
+test("the first address of a relay without quorum", async (t) => {
+  const machines = await freshMachines(t, oneSuite("trixie"), "installed", 2);
+  const ipv6 = { ip: serviceFloatingAddress(6), cidrNetmask: 64 };
+  const { project } = await deployRelayOn(t, machines, { inputs: ipv6 });
+  const faults = new Faults(machines);
+  const awaitRest = async () => {
+    await waitForResults(machines, everywhere(machines, "passed"), 180);
+    for (const { name } of machines.nodes) await awaitGate(machines, name, "");
+    const holder = await addressNode(machines);
+    return [holder, otherNodes(machines, holder)[0]!] as const;
+  };
+  const awaitGreeting = (lab: Lab, node: string) =>
+    eventually(`a greeting of ${node}`, async () => (await banner(lab)).includes(node) || undefined, 60);
+
+  await t.test("may be IPv6: it stays in a split, and leaves a holder that hangs", async () => {
+    const [holder, other] = await awaitRest();
+    await faults.cause({ kind: "deadPacemaker", node: holder });
+    await awaitGate(machines, other, "served");
+    await awaitGreeting(onServiceNetwork(machines, 6), holder);
+    await faults.during([{ kind: "stall", node: holder, service: "postfix" }], () =>
+      awaitGreeting(onServiceNetwork(machines, 6), other),
+    );
+    assert.match(await sh(machines, other, "journalctl -b -t smtp_check"), /is admitted .*FAILS/);
+    await faults.undoAll();
+  });
+
+  await t.test("may be on a segment without a gateway, where a dead port differs from a dead peer", async () => {
+    await awaitRest();
+    project.writeProgram(relayProgram({ inputs: { ip: machines.floatingAddress, cidrNetmask: machines.cidrNetmask } }));
+    succeeded(await project.up());
+    const [holder, other] = await awaitRest();
+    await faults.during([{ kind: "link", node: other, network: "cluster", keepsCarrier: true }], () =>
+      awaitGate(machines, other, "cut-off"),
+    );
+    assert.deepEqual(await awaitRest(), [holder, other]);
+    await faults.cause({ kind: "power", node: holder });
+    await awaitGreeting(machines, other);
+  });
 });
