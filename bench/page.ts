@@ -105,7 +105,7 @@ function replicationTable(figures: Figures): string {
 }
 
 /** The first round hits the DC, and so has its own column. */
-export function fencingRows(figures: Figures): string[][] {
+function fencingRows(figures: Figures): string[][] {
   return Object.entries({
     none: fencingFigures.without,
     "the watchdog alone": fencingFigures.watchdog,
