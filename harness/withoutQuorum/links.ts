@@ -18,7 +18,8 @@ const table = "inet lab_heartbeats";
 export function setPorts(lab: Lab, network: Network, states: ReadonlyMap<string, PortState>): Promise<void> {
   const [namespace, bridge] =
     network === "cluster" ? [lab.namespace, clusterBridge] : [switchNamespace(lab), switchBridge];
-  const settings = { up: `master ${bridge} up`, dead: "nomaster up", down: "down" };
+  // Off the bridge, a port would itself answer ARP for the addresses of its namespace.
+  const settings = { up: `master ${bridge} arp on up`, dead: "nomaster arp off up", down: "down" };
   return ipBatch(
     namespace,
     [...states].map(([port, state]) => `link set ${port} ${settings[state]}`),

@@ -150,6 +150,8 @@ test("a relay without quorum", async (t) => {
       await sh(lab, holder, deafTo(await macOf(lab, other)));
       await awaitHolders(lab, holder, other);
       await awaitGate(lab, other, "taken");
+      // An address is on its interface before Pacemaker logs its start.
+      await sh(lab, other, "crm_resource --wait --timeout 60s");
       const operations = await Operations.watch(lab);
       await Promise.all([holder, other].map((node) => sh(lab, node, "nft delete table netdev deaf")));
       const kept = await eventually("one holder", async () => {
