@@ -32,7 +32,7 @@ const layers = [
   ["postfix", "pacemaker", "network"],
   ["trial", "intake", "delivery", "decision"],
   ["check", "tasks"],
-  ["agent"],
+  ["agent", "rollout"],
 ];
 
 /** Returns the options with which ruff refuses the imports that a layer may not make. */

@@ -5,7 +5,7 @@ line of JSON goes out. Names beside a file: ".NAME.ID.new" is staged, ".NAME.ID.
 ".NAME.ID.none" says that there was none; the latter two mean that a rollout has not come to its end.
 """
 
-import errno, grp, hashlib, json, math, os, pwd, re, shutil, signal, stat, subprocess, sys, tempfile
+import errno, grp, hashlib, json, math, os, pwd, re, select, shutil, signal, socket, stat, subprocess, sys, tempfile
 
 # Where the copies for checks are made: in memory on any node with systemd, gone with the next boot.
 staging_folder = "/run" if os.access("/run", os.W_OK) else tempfile.gettempdir()
@@ -433,24 +433,114 @@ def commit():
     # Before anything can go wrong: nobody is to go back to these.
     clear(request["ended"], "old", "none")
     refuse_changed()
+    moves = []
     for path in request["paths"]:
         look_at(path)
-        folder = parent(path)
+        folder = folder_of(path, moves)
+        name, new = os.path.basename(path), beside(path, "new")
+        old, none = beside(path, "old"), beside(path, "none")
+        # This fails if the staged file is gone.
+        os.lstat(new, dir_fd=folder)
+        # Where a rollout was broken off, what was there before that one is what to go back to.
+        if not exists(old, folder) and not exists(none, folder):
+            if exists(name, folder):
+                os.link(name, old, src_dir_fd=folder, dst_dir_fd=folder, follow_symlinks=False)
+            else:
+                make(none, folder, b"", os.geteuid(), os.getegid(), 0o600)
+        keep_type(name, new, folder)
+        moves.append((path, folder, new))
+    return switch(moves, activated)
+
+
+def folder_of(path, moves):
+    """Opens each folder only once, because they all stay open until the files have been moved."""
+    known = [folder for other, folder, _ in moves if os.path.dirname(other) == os.path.dirname(path)]
+    return known[0] if known else parent(path)
+
+
+def switch(moves, activate):
+    """Moves the files while their service is held, and activates them. A second process does that if this one dies.
+
+    A move has a path, its open folder, and the name of the file that takes its place, or None to remove the file.
+    """
+    hold = begin_hold(moves)
+
+    def complete():
         try:
-            name, new = os.path.basename(path), beside(path, "new")
-            old, none = beside(path, "old"), beside(path, "none")
-            # Where a rollout was broken off, what was there before that one is what to go back to.
-            if not exists(old, folder) and not exists(none, folder):
-                if exists(name, folder):
-                    os.link(name, old, src_dir_fd=folder, dst_dir_fd=folder, follow_symlinks=False)
-                else:
-                    make(none, folder, b"", os.geteuid(), os.getegid(), 0o600)
-            keep_type(name, new, folder)
-            os.replace(new, name, src_dir_fd=folder, dst_dir_fd=folder)
+            for path, folder, source in moves:
+                name = os.path.basename(path)
+                if source is None:
+                    remove(name, folder)
+                elif exists(source, folder):
+                    os.replace(source, name, src_dir_fd=folder, dst_dir_fd=folder)
+        except OSError:
+            # Only then: after a SIGTERM, the hold must last until the second process has moved the other files.
+            end_hold(hold)
+            raise
+        end_hold(hold)
+        for path, folder, source in moves:
+            # A rename leaves both names if they belong to one file.
+            remove(source or beside(path, "none"), folder)
+        for folder in set(folder for _, folder, _ in moves):
             os.fsync(folder)
+        return activate()
+
+    ours, theirs = socket.socketpair()
+    if os.fork() == 0:
+        try:
+            os.setsid()
+            ours.close()
+            for handle in (0, 1, 2):
+                os.dup2(os.open(os.devnull, os.O_RDWR), handle)
+            theirs.send(b".")
+            if not theirs.recv(1):
+                complete()
         finally:
-            os.close(folder)
-    return activated()
+            os._exit(0)
+    theirs.close()
+    ours.recv(1)
+    try:
+        answer = complete()
+    except (Problem, OSError):
+        # The caller rolls back.
+        ours.send(b".")
+        raise
+    ours.send(b".")
+    return answer
+
+
+def begin_hold(moves):
+    """Starts the command `hold` of script.ts. If it fails or hangs, the files are replaced all the same."""
+    if not request.get("hold") or not moves:
+        return None
+    ours, theirs = socket.socketpair()
+    process = subprocess.Popen(
+        request["hold"], stdin=theirs, stdout=theirs, stderr=subprocess.DEVNULL,
+        env=dict(os.environ, LC_ALL="C", PATH="/usr/sbin:/usr/bin:/sbin:/bin"), cwd="/", start_new_session=True,
+    )
+    theirs.close()
+    sources = {path: source and os.path.join(os.path.dirname(path), source) for path, _, source in moves}
+    tell_hold((process, ours), json.dumps(sources))
+    return process, ours
+
+
+def end_hold(hold):
+    if hold:
+        tell_hold(hold, "")
+
+
+def tell_hold(hold, line):
+    """Sends a line, and waits for the answer or for the end of the command."""
+    process, channel = hold
+    try:
+        channel.sendall(line.encode() + b"\n")
+        if select.select([channel], [], [], request["holdSeconds"] * request.get("timeoutFactor", 1))[0]:
+            channel.recv(100)
+        else:
+            os.killpg(process.pid, signal.SIGKILL)
+    except OSError:
+        # It has ended.
+        pass
 
 
 def activated():
@@ -465,26 +555,23 @@ def activated():
 
 def revert():
     """Brings back what was there, where it was replaced; once more does no harm."""
-    count = 0
-    back = []
+    moves = []
     for path in request["paths"]:
         folder = parent(path)
         try:
-            name = os.path.basename(path)
-            if exists(beside(path, "old"), folder):
-                os.replace(beside(path, "old"), name, src_dir_fd=folder, dst_dir_fd=folder)
-                back.append(path)
-                count += 1
-            elif exists(beside(path, "none"), folder):
-                remove(name, folder)
-                count += 1
-            remove(beside(path, "none"), folder)
             remove(beside(path, "new"), folder)
-            os.fsync(folder)
+            if exists(beside(path, "old"), folder):
+                moves.append((path, folder_of(path, moves), beside(path, "old")))
+            elif exists(beside(path, "none"), folder):
+                moves.append((path, folder_of(path, moves), None))
         finally:
             os.close(folder)
-    hide_old(back)
-    return dict(activated() if count > 0 else {"failed": []}, count=count)
+
+    def activate():
+        hide_old([path for path, _, source in moves if source])
+        return activated()
+
+    return dict(switch(moves, activate) if moves else {"failed": []}, count=len(moves))
 
 
 def hide_old(paths):

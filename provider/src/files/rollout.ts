@@ -26,6 +26,8 @@ import { formatArgvForMessage } from "../ssh/command";
 /** The steps that make the service on a node use its new files. */
 export interface Activation {
   readonly argv: readonly (readonly string[])[];
+  /** A command that holds the service while the files are replaced or restored, so that it never uses a mixture. */
+  readonly hold?: readonly string[] | undefined;
   /** Whether the commands restart the service that reads the files. */
   readonly isRestart?: boolean;
   /**
@@ -148,6 +150,7 @@ export async function rollOut(
       seen: inspectedDigests(node),
       paths: node.paths,
       activate: activation.argv,
+      hold: activation.hold,
       ended: completed.includes(node) ? node.all : [],
     });
     if (failed.length > 0)
@@ -186,6 +189,10 @@ export async function rollOut(
   const finished = await Promise.allSettled(nodes.map(({ at, all }) => finishFiles(at.target, all)));
   return nodes.flatMap(({ at }, index) => (finished[index]!.status === "rejected" ? [at.node] : []));
 }
+
+/** Returns the paths that the commit or the rollback may replace on a node. */
+export const pathsAtStake = ({ at, paths, all }: NodeRollout): string[] =>
+  all.filter((path) => paths.includes(path) || at.inspection.files[path]?.isUnfinished);
 
 /** Whether the node has backup files from a rollout that did not finish there. */
 const hasBackups = ({ at }: NodeRollout): boolean =>
@@ -335,6 +342,7 @@ async function rollBack(
           files: node.files,
           paths: node.all,
           activate: [...activation.argv, ...(activation.onReturn ?? [])],
+          hold: activation.hold,
         });
         restored.add(updatedNode);
         if (byCluster) await activation.byCluster?.();

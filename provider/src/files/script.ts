@@ -100,6 +100,11 @@ export interface ActivateRequest {
   readonly files: readonly DesiredFile[];
   readonly paths: readonly string[];
   readonly activate: readonly (readonly string[])[];
+  /**
+   * A command that holds the service while the files are replaced. It gets a line of JSON that has, by path, the file
+   * that will take its place, or null. It prints a line once it holds the service, and ends after the next line of input.
+   */
+  readonly hold?: readonly string[] | undefined;
 }
 
 export interface CommitRequest extends ActivateRequest {
@@ -117,6 +122,8 @@ export interface CommitRequest extends ActivateRequest {
 
 /** The timeout of each activation command, in seconds. */
 const activateSeconds = 120;
+/** How long the command `hold` may take to begin, and to end, in seconds. */
+const holdSeconds = 45;
 
 /**
  * Returns node.py with the request embedded at the top. The text is sent on standard input, so that file contents never
@@ -267,9 +274,9 @@ async function runAndActivate(
 ): Promise<readonly FailedCommand[]> {
   const { failed, problems } = await runFileScript<{ failed: readonly FailedCommand[] } & ProblemResponse>(
     target,
-    { ...request, activateSeconds },
+    { ...request, activateSeconds, holdSeconds },
     false,
-    activateSeconds + 60,
+    activateSeconds + 60 + (request.hold ? 2 * holdSeconds : 0),
   );
   assertNoFileProblems(target.resource, [{ node, problems: problems ?? [] }]);
   return failed;

@@ -41,13 +41,14 @@ import {
 import { inMaintenance } from "../../../harness/intake/stack";
 import { checkLine } from "../../../harness/commands/command";
 import { testLostDaemons } from "./lostDaemons";
+import { testOneConfiguration } from "./oneConfiguration";
 
 const suite = oneSuite("trixie");
 
 // The timeout leaves room for the reloads and the mail of these tests.
 const healthCheck = { interval: "2s", timeout: "2s", failures: 2 };
 
-const stack = (main: object, relay = "first.example") =>
+const stack = (main: object, relay = "first.example", maps: object = {}) =>
   program({
     standby: "hot",
     healthCheck,
@@ -63,7 +64,7 @@ const stack = (main: object, relay = "first.example") =>
         ...main,
       },
       master: { "2525/inet": "n - y - - smtpd" },
-      maps: { transport: { content: `one.example smtp:[${relay}]\n` } },
+      maps: { transport: { content: `one.example smtp:[${relay}]\n` }, ...maps },
       tls,
       trial: false,
     },
@@ -133,8 +134,11 @@ test(`a hot standby with a Postfix configuration and a health check (${suite})`,
       everywhere(lab, "2048000\nsmtp:[second.example]\n"),
     );
     const reloads = await reloadCounts(lab);
-    for (const { name } of lab.nodes) assert.equal(reloads[name], reloadsBefore[name]! + 1, name);
+    // The first reload belongs to the hold.
+    for (const { name } of lab.nodes) assert.ok(reloads[name]! >= reloadsBefore[name]! + 2, name);
   });
+
+  await testOneConfiguration(t, lab, project, (main, maps) => stack(main, "second.example", maps));
 
   await t.test("a change that needs a restart is refused, and nothing is changed", async () => {
     const files = await onEveryNode(lab, "cat /etc/postfix/main.cf");

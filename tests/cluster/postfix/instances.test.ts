@@ -149,7 +149,9 @@ for (const suite of bothSuites("trixie"))
       project.writeProgram(smtpStack + stackOf(suite, "mx", inputs, { message_size_limit: 2048000 }));
       succeeded(await project.up());
       assert.deepEqual(await state("postfix"), smtpBefore);
-      assert.deepEqual(await state("postfix-mx"), { ...mxBefore, reloads: mxBefore.reloads + 1 });
+      const mxAfter = await state("postfix-mx");
+      assert.equal(mxAfter.pid, mxBefore.pid);
+      assert.ok(mxAfter.reloads > mxBefore.reloads);
     });
 
     if (isComplete)

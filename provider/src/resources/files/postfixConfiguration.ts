@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import type { FilesNode } from "../../files/inspect";
 import type { NodeRollout } from "../../files/nodeRollout";
+import { pathsAtStake } from "../../files/rollout";
 import type { CommandReport } from "../../files/script";
 import type { Properties } from "../../manifest/inputs";
 import type { Disruption } from "../../model/disruption";
@@ -10,6 +11,7 @@ import { restartResource, resumeInterruptedRestart } from "../../operations/rest
 import { cannotStopError } from "../../operations/stop";
 import { missingPostfixInstanceError } from "../../remotePostfix/instance";
 import { PacemakerError, refusedChange } from "../../common/errors";
+import { holdCommand } from "../../postfix/hold";
 import { reloadCommand, restartCommand } from "../../postfix/reload";
 import { describeRemovedServices, listRemovedServicesCommand } from "../../postfix/removedServices";
 import { parseAddresses, sameAddress, showAddressesCommand } from "../../model/network";
@@ -233,6 +235,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     },
     activation: (node, reports) => ({
       ...planActivation(session, inputs, node, reports),
+      hold: holdCommand(instance, node.files, pathsAtStake(node), session.connection),
       // Without a service that it requires, a session can end an smtpd, and the master then throttles the port.
       isServing:
         isServing(session, inputs, node.at) &&

@@ -46,9 +46,8 @@ def end_processes(master: Process, kept: Set[Identity]) -> None:
                 os.kill(child.pid, signal.SIGTERM)
 
 
-def main() -> None:
+def end_removed_services(folder: str, *copies: str) -> None:
     """With a second folder, this only prints the services that its files would remove."""
-    folder, *copies = sys.argv[1:]
     master = master_of(setting(folder, "queue_directory", Cache()))
     if not master or may_signal_children(master):
         return
@@ -60,3 +59,7 @@ def main() -> None:
     for _ in range(ROUNDS):
         end_processes(master, set(present))
         time.sleep(ROUND_SECONDS)
+
+
+def main() -> None:
+    end_removed_services(*sys.argv[1:])

@@ -1,0 +1,130 @@
+"""Holds a running Postfix while files/node.py replaces several files. See docs/decisions/0031-a-hold-in-a-reload.md.
+
+The first line of the input has the `Replacements`. This program prints a line when the files may be replaced, and lets
+Postfix go on after the next line, or at the end of the input.
+"""
+
+import contextlib
+import json
+import os
+import signal
+import subprocess
+import sys
+import syslog
+import time
+from typing import List
+
+from pulumi_pacemaker.base.limits import scaled
+from pulumi_pacemaker.base.log import log_exception
+from pulumi_pacemaker.base.owners import Process
+from pulumi_pacemaker.postfix.configuration import Configuration, port_number
+from pulumi_pacemaker.postfix.master import master_of
+from pulumi_pacemaker.postfix.reload import end_removed_services
+from pulumi_pacemaker.rollout import sessions
+from pulumi_pacemaker.rollout.changes import Replacements, mixes_in_sessions, needs_new_main, read_both
+from pulumi_pacemaker.rollout.daemons import await_rest, children_of, has_pending, have_started
+from pulumi_pacemaker.rollout.leases import Lease, wait_until, waits_for_lease
+
+ATTEMPTS = 5
+# The master first waits for up to 2 s if main.cf has just been edited.
+MASTER_SECONDS = 3
+# These limits are not scaled, because the health check allows a greeting as little as 1 s.
+START_SECONDS = 0.4
+REST_SECONDS = 0.5
+
+
+def hold_master(folder: str, master: Process) -> Lease:
+    """Stops the master in a reload, before it reads master.cf. It starts no daemon until the lease is released."""
+    for attempt in range(1, ATTEMPTS + 1):
+        wait_until(lambda: have_started(master), 1)
+        lease = Lease(f"{folder}/master.cf")
+        if lease.is_held:
+            os.kill(master.pid, signal.SIGHUP)
+            is_waiting = wait_until(lambda: waits_for_lease(master.pid), MASTER_SECONDS)
+            # A daemon that is still starting would open new tables. It may be waiting for another daemon to start.
+            if not is_waiting or wait_until(lambda: have_started(master), START_SECONDS):
+                break
+        if attempt < ATTEMPTS:
+            lease.release()
+            time.sleep(START_SECONDS)
+    else:
+        syslog.syslog(syslog.LOG_WARNING, f"{folder} is replaced although Postfix has not come to rest")
+    return lease
+
+
+def release_master(folder: str, master: Process, leases: List[Lease], ports: List[int]) -> None:
+    """Completes the reload. New daemons wait for main.cf until the idle old ones, which could serve them, are gone."""
+    old = children_of(master)
+    main = Lease(f"{folder}/main.cf")
+    # After this harmless signal, the master repeats its open, which now finds the new master.cf.
+    os.kill(master.pid, signal.SIGCHLD)
+    wait_until(lambda: not has_pending(master, signal.SIGCHLD), MASTER_SECONDS)
+    for lease in leases:
+        lease.release()
+    await_rest([master, *old], REST_SECONDS)
+    if ports:
+        sessions.end_sessions(old, ports)
+    main.release()
+
+
+def ports_of(configuration: Configuration) -> List[int]:
+    names = [one.name for one in configuration.services if one.type == "inet"]
+    return sorted({port for port in (port_number(name.rpartition(":")[2]) for name in names) if port})
+
+
+def let_replace() -> None:
+    with contextlib.suppress(BrokenPipeError):
+        os.write(1, b"held\n")
+    sys.stdin.readline()
+
+
+def succeeds(*argv: str) -> bool:
+    return subprocess.call(argv, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, timeout=scaled(30)) == 0
+
+
+def stop_drain(unit: str) -> None:
+    """A drain has its own copy of main.cf, and reads the node's tables. Its mail stays queued for the next one."""
+    with contextlib.suppress(OSError, subprocess.SubprocessError):
+        if succeeds("systemctl", "is-active", "--quiet", unit):
+            succeeds("systemctl", "stop", unit)
+
+
+def hold(folder: str, replacements: Replacements) -> None:
+    old, new = read_both(folder, replacements)
+    master = master_of(old.settings["queue_directory"])
+    if not master or needs_new_main(old, new):
+        let_replace()
+        return
+    main = replacements.get(f"{folder}/main.cf")
+    if main:
+        # Each new daemon would wait until main.cf is more than a second old.
+        written = min(os.stat(main).st_mtime, time.time() - 2)
+        os.utime(main, (written, written), follow_symlinks=False)
+    ports = ports_of(old) if mixes_in_sessions(old, new, replacements) else []
+    with contextlib.ExitStack() as stack:
+        if ports:
+            stack.enter_context(sessions.paused(master, ports))
+        # The end of any daemon makes the master repeat its open, so the new master.cf needs a lease too.
+        services = replacements.get(f"{folder}/master.cf")
+        leases = [Lease(services)] if services else []
+        leases.append(hold_master(folder, master))
+        let_replace()
+        release_master(folder, master, leases, ports)
+    if {one[:2] for one in old.services} - {one[:2] for one in new.services}:
+        end_removed_services(folder)
+
+
+def main() -> None:
+    folder, drain = sys.argv[1:]
+    replacements = json.loads(sys.stdin.readline())
+    stop_drain(drain)
+    try:
+        # This also fails for a main.cf on which the master would exit in a reload.
+        if succeeds("/usr/sbin/postfix", "-c", folder, "status"):
+            hold(folder, replacements)
+        else:
+            let_replace()
+        # Another drain may have copied the old main.cf meanwhile.
+        stop_drain(drain)
+    except Exception:
+        log_exception(f"Postfix could not be held while {folder} was replaced")
