@@ -46,16 +46,37 @@ class FakeMachine {
   /** The seconds with which the wait after a crash was installed. */
   rejoinWait: string | undefined;
 
+  /** The addresses of its interfaces. */
+  addresses: string[];
+  unnamed: readonly string[] = [];
+
   constructor(
     public hostName: string,
     readonly address: string,
-  ) {}
+  ) {
+    this.addresses = [address];
+  }
+
+  /** Whether its corosync runs, and has the address that its file names. */
+  isConnected(): boolean {
+    if (!this.active.has("corosync") || this.conf === undefined) return false;
+    const [listed] = new CorosyncConf(this.conf).node(this.hostName)?.addresses ?? [];
+    return listed === undefined || this.addresses.includes(listed);
+  }
+
+  /** What it prints when it is asked for its name and its addresses alone. */
+  report(): string {
+    const links = [{ ifname: "eth0", addr_info: this.addresses.map((local) => ({ local })) }];
+    const conf = (this.conf ?? "").split("\n").map((line) => `conf ${line}`);
+    return [this.hostName, JSON.stringify(links), ...conf].join("\n");
+  }
 
   facts(): string[] {
     return [
       `clock ${Date.now() / 1000}`,
       `host-name ${this.hostName}`,
-      `address ${this.address}`,
+      ...this.addresses.map((address) => `address ${address}`),
+      ...this.unnamed.map((address) => `unnamed ${address}`),
       "package-manager apt",
       ...(this.conf ? [`conf ${toBase64(this.conf)}`, `owner ${toBase64(urn)}`, "key-digest key"] : []),
       ...(this.pending ? [`pending ${this.pending}`] : []),
@@ -75,6 +96,7 @@ class FakeMachine {
     const isCovered = args[0] === "reload" && this.pending === "restart";
     if (["write", "begin", "configure"].includes(action!) && !isCovered) this.pending = args[0];
     if (action === "finish" && !isCovered) this.pending = undefined;
+    if (action === "unnamed") this.unnamed = args;
     if (action === "configure") this.conf = text;
     if (action === "write" && text !== this.conf) [this.previous, this.conf] = [this.conf!, text];
     if (action === "destroy") this.conf = this.pending = undefined;
@@ -117,12 +139,15 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
   const printed = (stdout: string) => ({ code: 0, stdout, stderr: "" });
   for (const [index, node] of cluster.nodes.entries()) {
     const machine = machines[index]!;
-    Object.defineProperty(node, "online", { get: () => machine.active.has("pacemaker") });
+    Object.defineProperty(node, "online", { get: () => machine.active.has("pacemaker") && machine.isConnected() });
     const record = (action: string) => actions.push({ node: node.name, action, isInMaintenance: cluster.maintenance });
     node.answer = (argv, options) => {
       const [program, option, script, , ...words] = argv;
       if (script === actionScript) {
         record(words.join(" "));
+        if (words[0] === "maintain") cluster.properties["maintenance-mode"] = "true";
+        if (words.join(" ") === "maintain pulumi") cluster.marks["pulumi-maintenance"] = "true";
+        if (words[0] === "maintenance-mark") return printed(cluster.marks["pulumi-maintenance"] ?? "");
         if (words[0] === "membership") return printed(membershipOn(machine, machines));
         const output = machine.run(words, String(options?.stdin ?? ""));
         return output === undefined ? { code: 1, stdout: "", stderr: "corosync has ended" } : printed(output);
@@ -144,6 +169,7 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
         else cluster.properties[name] = value;
         return printed("");
       }
+      if (script?.includes("uname -n && ip")) return printed(machine.report());
       if (script === scriptOf("firewall.sh")) return printed("");
       if (program?.endsWith("crm_node") && option === "--list") return printed("");
       if (script?.startsWith("command -v")) return { code: 1, stdout: "", stderr: "" };

@@ -21,6 +21,7 @@ export const factsOf = (number: number, facts: Partial<MachineFacts> = {}): Mach
   hostName: `n${number}`,
   clockOffset: [0, 0],
   addresses: ["127.0.0.1", `10.0.0.${number}`],
+  unnamedAddresses: [],
   packageManager: "apt",
   installedPackages: new Set(),
   providedPackages: new Set(),

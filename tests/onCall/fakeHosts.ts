@@ -22,6 +22,10 @@ export interface FakeHost {
   /** By default corosync agrees with the belief. */
   readonly corosync?: "hangs" | "is forbidden" | { readonly output: string };
   readonly hasAddress?: boolean;
+  /** The address of its interface, its entry in corosync.conf, and the address that a Cluster has marked. */
+  readonly ownAddress?: string | undefined;
+  readonly corosyncAddress?: string | undefined;
+  readonly unnamed?: string;
   /** Whether packets to the host vanish. */
   readonly isSilent?: boolean;
 }
@@ -70,7 +74,12 @@ async function failAfter(seconds: number, error: PacemakerError): Promise<never>
   throw error;
 }
 
-function execOn({ node, belief, corosync, hasAddress }: FakeHost, nodes: readonly string[]): Exec {
+function execOn(host: FakeHost, nodes: readonly string[]): Exec {
+  const { node, belief, corosync, hasAddress, ownAddress, corosyncAddress, unnamed } = host;
+  const conf = corosyncAddress
+    ? ["nodelist {", "node {", `name: ${node}`, `ring0_addr: ${corosyncAddress}`, "}", "}"]
+    : [];
+  const files = [...conf.map((line) => `\nconf ${line}`), unnamed ? `\nunnamed ${unnamed}` : ""].join("");
   return async (argv, { stdin = "", timeoutSeconds = 30 } = {}) => {
     const tool = argv[0]!.split("/").at(-1)!;
     if (tool.startsWith("corosync-")) {
@@ -79,8 +88,10 @@ function execOn({ node, belief, corosync, hasAddress }: FakeHost, nodes: readonl
       return belief && !corosync ? printed(votesText(nodes, node, belief)) : failed(1);
     }
     const held = hasAddress ? [ip] : [];
-    const links = [{ ifname: "eth0", addr_info: held.map((local) => ({ local, prefixlen: 24 })) }];
-    if (argv.join(" ").includes("uname -n")) return printed(`${node}.example.org\n${JSON.stringify(links)}`);
+    const links = [
+      { ifname: "eth0", addr_info: held.concat(ownAddress ?? []).map((local) => ({ local, prefixlen: 24 })) },
+    ];
+    if (argv.join(" ").includes("uname -n")) return printed(`${node}.example.org\n${JSON.stringify(links)}${files}`);
     if (stdin.includes("network.survey"))
       return printed(JSON.stringify({ report: { [ip]: { interface: "eth0" } }, held }));
     if (!belief) return failed(102);

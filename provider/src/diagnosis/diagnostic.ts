@@ -14,6 +14,8 @@ export type DiagnosticCode =
   | "undecided"
   | "no-device-vote"
   | "link-down"
+  | "lacking-address"
+  | "unnamed-address"
   | "no-fencing-device"
   | "stop-all-resources"
   // Nodes. The plural codes list all affected nodes in one diagnostic.

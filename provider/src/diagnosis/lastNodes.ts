@@ -9,6 +9,7 @@ import type { ClusterInspection } from "./inspectCluster";
  */
 export function diagnoseLastNodes({ status, view }: Pick<ClusterInspection, "status" | "view">): Diagnostic[] {
   if (!view || status.quorate || status.quorumPolicy === "ignore" || view.disagreements.length > 0) return [];
+  if (view.addressFault?.kind === "lacking") return [];
   const { node } = view.source;
   const votes = view.votesByNode.get(node);
   const nodes = status.nodes.filter(({ isRemote }) => !isRemote);

@@ -1,4 +1,4 @@
-/** Diagnoses what only corosync and the other hosts know: disagreements, the vote of a quorum device, a second link. */
+/** Diagnoses what only corosync and the other hosts know: disagreements, the vote of a quorum device, links and addresses. */
 import type { NodeClient } from "../cluster/nodes/nodeSet";
 import { queryNodes } from "../cluster/nodes/onEach";
 import { PacemakerError } from "../common/errors";
@@ -34,6 +34,7 @@ export function diagnoseMembership(view: JointView, links: string): Diagnostic[]
     text: `the quorum device gives no vote to ${joinWithAnd(nodes)}. ${missingVoteRemedy}`,
   };
   return [
+    ...diagnoseAddressFault(view),
     ...diagnoseDisagreements(view),
     ...(nodes.length > 0 ? [device] : []),
     ...findBrokenLinks(links).map((link): Diagnostic => ({
@@ -44,6 +45,12 @@ export function diagnoseMembership(view: JointView, links: string): Diagnostic[]
       text: `corosync's link ${link} does not reach every node that is online. See "corosync-cfgtool -s" on ${source.node}`,
     })),
   ];
+}
+
+function diagnoseAddressFault({ addressFault }: JointView): Diagnostic[] {
+  if (!addressFault) return [];
+  const { kind, nodes, text } = addressFault;
+  return [{ code: `${kind}-address`, subject: "", nodes, text }];
 }
 
 /** Returns the numbers of the links that miss a node which another link reaches. */

@@ -15,6 +15,9 @@ const harmlessCodes: readonly DiagnosticCode[] = [
   "refused-unit",
 ];
 
+/** The findings whose commands start a node or go on without it. Neither is the remedy for a missing corosync address. */
+const absenceCodes: readonly DiagnosticCode[] = ["node-offline", "nodes-offline", "no-quorum"];
+
 export const isUndecided = ({ view }: Pick<ClusterInspection, "view">): boolean => view?.isDecided === false;
 
 export function withSafeAdvice(
@@ -25,8 +28,15 @@ export function withSafeAdvice(
   const ofGates = gatesOf(inspection.cib).flatMap(({ options: { service = "" } }) =>
     Object.values(gateConstraintIds(service)),
   );
+  const fault = inspection.view?.addressFault;
+  const isMisleading = ({ code, nodes = [] }: Diagnostic): boolean =>
+    fault?.kind === "lacking" &&
+    absenceCodes.includes(code) &&
+    (nodes.length === 0 || nodes.some((node) => fault.nodes.includes(node)));
   return diagnostics.map((one) =>
-    (isUndecided(inspection) && !harmlessCodes.includes(one.code)) || ofGates.includes(one.constraint ?? "")
+    isMisleading(one) ||
+    (isUndecided(inspection) && !harmlessCodes.includes(one.code)) ||
+    ofGates.includes(one.constraint ?? "")
       ? withoutRemedy(one)
       : one,
   );

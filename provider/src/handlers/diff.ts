@@ -113,7 +113,12 @@ async function previewResource(
   if (pulumi.previewWasShown()) return;
   if (type.reviewChange) {
     const isChanged = changed.length > 0 || isUnfinished(type, previous);
-    if (!session || !isChanged || isRefresh(session)) return;
+    if (!session || isRefresh(session)) return;
+    if (!isChanged) {
+      if (pulumi.isForCliPreview()) return;
+      const stored = deployment.session(previous.connection);
+      return type.previewWarnings?.({ session: stored, state: previous, mayQueryNodes: pulumi.isPreviewCommand() });
+    }
     const refusal = await runReview(context, session, inputs, previous);
     if (refusal) throw errorWithoutStack(messageOf(refusal));
     return;

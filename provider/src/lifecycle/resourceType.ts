@@ -94,7 +94,10 @@ export interface Lifecycle<Given, Outputs> {
   readonly reviewChange?: (request: ChangeRequest<Given, (Given & Outputs) | undefined>) => Promise<void>;
   /** Checks that the schema cannot make. Unlike `preflight`, it also runs for unchanged and partly unknown inputs. */
   readonly validate?: (request: ValidateRequest) => Promise<PacemakerError | undefined>;
-  /** Reports warnings in every preview, even without a change. `mayQueryNodes` allows optional queries. It never throws. */
+  /**
+   * Reports warnings in every preview, even without a change, unless `reviewChange` runs. `mayQueryNodes` allows optional
+   * queries. It never throws.
+   */
   readonly previewWarnings?: (request: StateRequest<Given & Outputs> & { mayQueryNodes: boolean }) => Promise<void>;
   /** Runs before a resource of any type is created, updated or replaced, to record what `awaitReady` compares with. */
   readonly beforeAnyChange?: (change: UpcomingChange) => Promise<void>;

@@ -1,4 +1,6 @@
 /** What one host of a connection says about itself and its cluster, and what follows from that report alone. */
+import { findAddressFault, type AddressFault } from "./corosync/addressFaults";
+import type { CorosyncNode } from "./corosync/conf";
 import type { NodeAddress } from "./network";
 import type { ClusterStatus } from "./status";
 
@@ -19,6 +21,10 @@ export interface HostReport {
   /** Whether `corosync-quorumtool -s` has timed out. */
   readonly isCorosyncHung?: boolean | undefined;
   readonly addresses?: readonly NodeAddress[] | undefined;
+  /** The nodes in its corosync.conf. */
+  readonly corosyncNodes?: readonly CorosyncNode[] | undefined;
+  /** Its corosync addresses that a Cluster has marked, because they have left `connection.hosts`. */
+  readonly unnamedAddresses?: readonly string[] | undefined;
 }
 
 /** The report of a host whose Pacemaker answers. */
@@ -62,4 +68,19 @@ export function nodeNameOf(report: HostReport, nodeNames: readonly string[]): st
     ) ??
     address
   );
+}
+
+/** Compares the addresses of each host with its own entry in its own corosync.conf. */
+export function findReportedAddressFault(reports: readonly HostReport[]): AddressFault | undefined {
+  const addressings = reports.flatMap((report) => {
+    const { address: host, addresses, corosyncNodes = [], unnamedAddresses: unnamed = [] } = report;
+    const node = nodeNameOf(
+      report,
+      corosyncNodes.map(({ name }) => name),
+    );
+    const listed = corosyncNodes.find(({ name }) => name === node)?.addresses;
+    return listed && addresses ? [{ node, host, listed, present: addresses.map(({ ip }) => ip), unnamed }] : [];
+  });
+  const byNode = new Map(addressings.map((one) => [one.node, one]));
+  return findAddressFault([...byNode.keys()].sort().map((node) => byNode.get(node)!));
 }

@@ -1,9 +1,11 @@
 /** Makes one view of a cluster from the reports of its hosts. The result does not depend on their order. */
+import type { AddressFault } from "./corosync/addressFaults";
 import { isPackageAgent } from "./healthCheck";
 import {
   claimsQuorum,
   corosyncNameOf,
   countsAsMember,
+  findReportedAddressFault,
   hasCorosyncQuorum,
   isInPartition,
   isNodeReport,
@@ -48,6 +50,7 @@ export interface JointView {
   readonly nodesWithoutDeviceVote: readonly string[];
   /** The addresses of each host that has told them, also if it is offline. See `nodeNameOf` for the keys. */
   readonly addressesByNode: ReadonlyMap<string, readonly NodeAddress[]>;
+  readonly addressFault?: AddressFault | undefined;
 }
 
 /** Returns undefined if Pacemaker answers on no host. */
@@ -82,6 +85,7 @@ export function joinReports(reports: readonly HostReport[]): JointView | undefin
     votesByNode: new Map(voters.map((node) => [node, parseVotes(hosts.get(node)?.quorum ?? "")])),
     nodesWithoutDeviceVote: findMissingDeviceVotes(new Map([...hosts].filter(([node]) => voters.includes(node)))),
     addressesByNode: new Map([...hosts].flatMap(([node, { addresses }]) => (addresses ? [[node, addresses]] : []))),
+    addressFault: findReportedAddressFault([...hosts.values()]),
   };
 }
 

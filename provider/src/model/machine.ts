@@ -6,7 +6,7 @@ export const versionedPrograms = ["pacemaker", "corosync", "pcs"] as const;
 export type Versions = Partial<Record<(typeof versionedPrograms)[number], string>>;
 
 /** A step that was begun on a machine. Its name stays in a file there until the step is complete. */
-export type PendingStep = "form" | "join" | "leave" | "reload" | "restart";
+export type PendingStep = "form" | "join" | "leave" | "reload" | "restart" | "addresses";
 
 export interface MachineFacts {
   readonly hostName: string;
@@ -14,6 +14,8 @@ export interface MachineFacts {
   readonly clockOffset: readonly [number, number];
   /** The addresses of its interfaces. */
   readonly addresses: readonly string[];
+  /** Its corosync addresses that an earlier run has marked, because they have left `connection.hosts`. */
+  readonly unnamedAddresses: readonly string[];
   readonly packageManager: "apt" | "dnf" | undefined;
   readonly installedPackages: ReadonlySet<string>;
   /** The names that an installed package provides, such as mail-transport-agent. */
@@ -64,6 +66,7 @@ export function parseMachineFacts(output: string, startedAt: number, endedAt: nu
     hostName: one("host-name") ?? "",
     clockOffset: [clock - endedAt / 1000, clock - startedAt / 1000],
     addresses: all("address"),
+    unnamedAddresses: all("unnamed"),
     packageManager: one("package-manager") as MachineFacts["packageManager"],
     installedPackages: new Set(all("installed")),
     providedPackages: new Set(all("provided")),

@@ -62,6 +62,7 @@ if [ -f "$key" ]; then
   if [ -f $state/owner ]; then sed -n "s/^$digest /owner /p" $state/owner; fi
 fi
 if [ -f $state/pending ]; then echo "pending $(cat $state/pending)"; fi
+if [ -f $state/unnamed ]; then sed 's/^/unnamed /' $state/unnamed; fi
 
 for unit in corosync pacemaker corosync-qdevice sbd pacemaker_remote pulumi-pacemaker-rejoin; do
   if systemctl is-active --quiet $unit; then echo "active $unit"; fi

@@ -107,7 +107,7 @@ configure)
   lock
   set_pending "$1"
   kill_empty_cluster
-  rm -f $conf $cibs/* $state/owner
+  rm -f $conf $cibs/* $state/owner $state/unnamed
   printf '%s' "$text" | base64 -d >"$temporary/corosync.conf"
   key=$(key_file "$temporary/corosync.conf")
   put "$corosync_key" "$key" 400 root:root
@@ -143,6 +143,29 @@ reload)
 # membership: prints corosync's view of the nodes. The exit code of the tool says only whether there is quorum.
 membership)
   corosync-quorumtool -s || true
+  ;;
+# unnamed ADDRESS...: records the corosync addresses that the program no longer names, for any user to read.
+unnamed)
+  if [ $# -eq 0 ]; then
+    rm -f $state/unnamed
+  else
+    (umask 022 && mkdir -p $state && printf '%s\n' "$@" >$state/unnamed)
+  fi
+  ;;
+# maintenance-mark: prints the mark of our maintenance mode, if the CIB has it. 105 means that it has none.
+maintenance-mark)
+  crm_attribute --set-name pulumi-cluster-marks --name pulumi-maintenance --query --quiet || [ $? -eq 105 ]
+  ;;
+# maintain pulumi|operator: puts this node's partition into maintenance mode, also without quorum.
+maintain)
+  if [ "$1" = pulumi ]; then
+    crm_attribute --set-name pulumi-cluster-marks --id pulumi-maintenance --name pulumi-maintenance --update true
+  fi
+  crm_attribute --name maintenance-mode --update true
+  ;;
+# prevail: makes the CIB of this node's partition win when the partitions meet.
+prevail)
+  cibadmin --modify --xml-text '<cib admin_epoch="admin_epoch++"/>'
   ;;
 begin)
   set_pending "$1"

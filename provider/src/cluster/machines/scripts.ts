@@ -27,6 +27,7 @@ const readingActions = [
   "empty-cib",
   "previous",
   "membership",
+  "maintenance-mark",
   "device-users",
 ];
 

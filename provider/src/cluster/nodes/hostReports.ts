@@ -2,11 +2,11 @@
 import { deferred } from "../../common/deferred";
 import { PacemakerError, type ErrorKind } from "../../common/errors";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
-import type { HostReport } from "../../model/hostReport";
+import { findReportedAddressFault, type HostReport } from "../../model/hostReport";
 import { joinReports, type JointView } from "../../model/jointView";
-import { parseAddresses, showAddressesCommand } from "../../model/network";
 import type { Host } from "../../ssh/exec";
 import type { ClusterNode } from "./clusterNode";
+import { askMachine } from "./machineReport";
 import { asPacemakerError, identifyNode, noUsableHostError, readPartitionStatus, type NodeClient } from "./nodeSet";
 
 /** corosync answers within milliseconds. One that is silent for longer than this has lost its membership. */
@@ -47,14 +47,22 @@ type InTime = <Value>(work: Promise<Value>) => Promise<Value>;
 export async function readJointView(session: NodeClient): Promise<JointReading> {
   const answers = await askAllHosts(session);
   const view = joinReports(answers.map(({ report }) => report));
-  if (!view)
-    throw noUsableHostError(
-      session.connection.hosts,
-      new Map(answers.map(({ report, error }) => [report.address, error!])),
-    );
+  if (!view) throw noViewError(session, answers);
   const { clusterNode, statusAt } = answers.find(({ report }) => report === view.source)!;
   directSession(session, view, clusterNode!, answers);
   return { view, clusterNode: clusterNode!, statusAgeMs: performance.now() - statusAt! };
+}
+
+/** A start of the cluster, which the hosts' own errors advise, does not help a node that lacks its corosync address. */
+function noViewError({ connection }: NodeClient, answers: readonly HostAnswer[]): PacemakerError {
+  const error = noUsableHostError(
+    connection.hosts,
+    new Map(answers.map(({ report, error }) => [report.address, error!])),
+  );
+  const fault = findReportedAddressFault(answers.map(({ report }) => report));
+  return fault?.kind === "lacking" && error.kind === "quorum"
+    ? new PacemakerError("quorum", `Pacemaker answers on no host, and ${fault.text}.`)
+    : error;
 }
 
 function directSession(
@@ -132,12 +140,4 @@ async function askCorosync(host: Host): Promise<Pick<HostReport, "quorum" | "isC
   } catch (error) {
     return { isCorosyncHung: error instanceof PacemakerError && error.kind === "timeout" };
   }
-}
-
-const machineScript = `PATH=$PATH:/usr/sbin:/sbin; uname -n && ${showAddressesCommand.join(" ")}`;
-
-async function askMachine(host: Host): Promise<Pick<HostReport, "hostName" | "addresses">> {
-  const { code, stdout } = await host.exec(["/bin/sh", "-c", machineScript], { rights: "login", reads: true });
-  const [hostName, ...json] = stdout.split("\n");
-  return code === 0 ? { hostName, addresses: parseAddresses(json.join("\n")) } : {};
 }

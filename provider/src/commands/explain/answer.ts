@@ -147,7 +147,9 @@ export function explainResources(
   const healthChecks = readHealthVerdicts(inspection).filter(({ check, service }) =>
     [check, service, inspection.cib.primitives.get(check)?.options.address ?? ""].some((id) => primitives.has(id)),
   );
-  const tested = answers.map((answer) => withTestResults(inspection, answer, smtp, nodeRemarks));
+  const tested = answers.map((answer) =>
+    withAddressCause(withTestResults(inspection, answer, smtp, nodeRemarks), nodeRemarks),
+  );
   const causeKeys = new Set(tested.flatMap(({ causes }) => causes.map(findingKey)));
   const running = answers
     .filter(({ state }) => state === "runs")
@@ -179,6 +181,12 @@ export function explainResources(
     healthChecks,
   };
   return { ...result, toJSON: () => answersToJson(result) };
+}
+
+/** Puts a missing corosync address before the loss of quorum that it has caused. */
+function withAddressCause(answer: Answer, nodeRemarks: readonly Diagnostic[]): Answer {
+  if (!answer.causes.some(({ code }) => code === "no-quorum")) return answer;
+  return { ...answer, causes: [...nodeRemarks.filter(({ code }) => code === "lacking-address"), ...answer.causes] };
 }
 
 /**

@@ -54,7 +54,7 @@ export async function judge(
   const { inspection, explanation, unread } = subject;
   const { services, guards } = classifyPrimitives(subject);
   const outages = findOutages(subject, services);
-  const gravest = describeRemarks(explanation, "split-brain", "undecided");
+  const gravest = describeRemarks(explanation, "split-brain", "lacking-address", "undecided");
   const disagreements = describeRemarks(explanation, "node-disagrees");
   if (outages.length > 0) return checkResult("CRITICAL", [...gravest, ...outages, ...disagreements]);
   const unknown = [...unread, ...describeOutcomes(explanation, "unknown")];
@@ -79,7 +79,7 @@ export async function judge(
     ...(await findWeaknesses(services)),
     // Nothing fails yet.
     ...describeSummaries(explanation, "link-down"),
-    ...describeRemarks(explanation, "certificate-expiry", "postfix-differs"),
+    ...describeRemarks(explanation, "unnamed-address", "certificate-expiry", "postfix-differs"),
   ];
   if (weaknesses.length > 0) return checkResult("WARNING", weaknesses);
   const served =

@@ -3,6 +3,7 @@ import { allFinished, runAction } from "../../cluster/machines/scripts";
 import type { CorosyncConf } from "../../model/corosync/conf";
 import type { ClusterRecord, Credentials, PlannedNode } from "../../plan/formation/spec";
 import type { Step } from "../../plan/formation/steps";
+import { markUnnamedAddresses } from "./addresses";
 import { closeUnusedPorts } from "./closePorts";
 import { authenticatePcs, reloadConf, runningMachines, runningNodeNames, type LiveCluster } from "./daemons";
 import { releaseFormerDevice } from "./deviceClaim";
@@ -14,6 +15,7 @@ import { joinNode } from "./join";
 import { cancelDrain, removeNode } from "./leave";
 import { prepareChange, type Preparation } from "./prepare";
 import { connectDevice, removeDevice } from "./quorumDevice";
+import { followWithPcs, readdressCluster } from "./readdress";
 import { formerAndPlannedNodes, recordCluster } from "./record";
 import { needsRecovery, recoverCluster } from "./recover";
 import { leaveMaintenance, restartWithConf, writeForRestart } from "./restart";
@@ -52,9 +54,14 @@ export async function convergeCluster(request: ClusterRequest): Promise<ClusterR
   let preparation = await prepareChange(survey);
   const installs = await resolveInstalls(survey, preparation.installs);
   const isCreated = (): boolean => !survey.conf || survey.isOwned || request.record?.isCreated === true;
+  const formerConf = survey.conf;
   try {
-    if (installs.size > 0) {
-      await runInstalls(survey, installs);
+    if (preparation.isReaddressing) {
+      await openPorts(survey, preparation.firewalls);
+      await readdressCluster(toLiveCluster(survey, survey.conf!), preparation.steps[0]!.conf);
+    }
+    if (installs.size > 0) await runInstalls(survey, installs);
+    if (installs.size > 0 || preparation.isReaddressing) {
       // That takes minutes, in which nodes may have come and gone. Some checks also need the packages.
       const after = await surveyForChange(request, survey);
       [survey, preparation] = [after, await prepareChange(after)];
@@ -63,6 +70,8 @@ export async function convergeCluster(request: ClusterRequest): Promise<ClusterR
     const { cluster, credentials } = survey.conf
       ? await changeCluster(toLiveCluster(survey, survey.conf), preparation, isCreated())
       : await createCluster(survey, preparation);
+    if (formerConf) await followWithPcs(cluster, formerConf, preparation.nodes);
+    await markUnnamedAddresses(survey, preparation.nodes);
     await setBootBehavior(cluster);
     await ensureRejoinWait(cluster);
     await shareFirewallChoice(survey, cluster.members.values());

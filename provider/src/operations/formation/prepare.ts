@@ -2,6 +2,7 @@
 import { observe } from "../../cluster/cibReader";
 import { runAction, type Machine } from "../../cluster/machines/scripts";
 import { PacemakerError } from "../../common/errors";
+import type { AddressFault } from "../../model/corosync/addressFaults";
 import { CorosyncConf } from "../../model/corosync/conf";
 import { declaredOptions } from "../../model/corosync/options";
 import { checkClocks, checkNodes, checkOwnEntry, checkStartable, checkVersions } from "../../plan/formation/checks";
@@ -10,12 +11,14 @@ import type { PlannedNode } from "../../plan/formation/spec";
 import { affectsQuorum } from "../../plan/formation/stepQuorum";
 import { planSteps, restartsCorosync, type Step } from "../../plan/formation/steps";
 import { checkWatchdogTimeout, checkWatchdogVotes, declaredWatchdog } from "../../plan/formation/watchdog";
+import { surveyAddresses, warnOfAddressFault } from "./addresses";
 import { runningNodeNames } from "./daemons";
 import { checkDeviceIsFree } from "./deviceClaim";
 import { findDrift, formatDrift } from "./drift";
 import { planFirewalls, type FirewallPlan } from "./firewall";
 import { planInstalls, previewInstalls } from "./installs";
 import { checkLeavingNodes } from "./leave";
+import { needsReaddressing, planReaddressing } from "./readdress";
 import { assertRestartable } from "./restart";
 import { checkGateChange } from "../gate";
 import { formerOptions, declaredDevice, memberMachines, planNodes, sessionOn, type Survey } from "./survey";
@@ -28,6 +31,8 @@ export interface Preparation {
   readonly joining: readonly PlannedNode[];
   /** Empty for a new cluster. */
   readonly steps: readonly Step[];
+  /** Whether the only step replaces addresses that machines have lost. The rest can be planned only after it. */
+  readonly isReaddressing: boolean;
   /** By machine: the packages to install. */
   readonly installs: ReadonlyMap<Machine, readonly string[]>;
   readonly firewalls: FirewallPlan;
@@ -49,7 +54,8 @@ export async function prepareChange(survey: Survey): Promise<Preparation> {
     const facts = machines.get(host)?.facts;
     return facts && (!members.has(host) || facts.pending === "join");
   });
-  const steps = conf ? await planExisting(survey, conf, nodes, joining) : [];
+  const isReaddressing = needsReaddressing(survey);
+  const steps = conf ? await planAroundAddresses(survey, conf, nodes, joining) : [];
   await checkFiles(survey, nodes, conf ? steps.map((step) => step.conf) : [planNew(survey, nodes)]);
   await checkWatchdogs(survey, nodes, joining, steps);
   if (survey.deviceMachine && (!conf || steps.some(({ kind }) => kind === "add device")))
@@ -57,7 +63,7 @@ export async function prepareChange(survey: Survey): Promise<Preparation> {
   const installs = planInstalls(survey, nodes, joining);
   await previewInstalls(survey, installs);
   const firewalls = await checkMachines(survey, { nodes, joining, steps });
-  return { nodes, joining, steps, installs, firewalls };
+  return { nodes, joining, steps, isReaddressing, installs, firewalls };
 }
 
 /** Returns the nodes, the options and the device of a new cluster. pcs writes the rest, and may not be installed yet. */
@@ -122,6 +128,48 @@ function checkMachines(
   });
 }
 
+/** A missing corosync address splits the cluster, so it is the first thing to repair, and the first cause to name. */
+async function planAroundAddresses(
+  survey: Survey,
+  conf: CorosyncConf,
+  nodes: readonly PlannedNode[],
+  joining: readonly PlannedNode[],
+): Promise<Step[]> {
+  assertIsDeclaredCluster(survey, conf, nodes);
+  warnOfOtherCreator(survey);
+  const fault = await surveyAddresses(survey, nodes);
+  if (needsReaddressing(survey)) {
+    assertSbdIsDeclared(survey);
+    return [await planReaddressing(survey, conf, nodes, fault)];
+  }
+  const steps = await planExisting(survey, conf, nodes, joining).catch((error: unknown) => {
+    throw withAddressCause(survey, error, fault);
+  });
+  warnOfAddressFault(survey, fault);
+  return steps;
+}
+
+function withAddressCause({ spec }: Survey, error: unknown, fault: AddressFault | undefined): unknown {
+  if (fault?.kind !== "lacking" || !(error instanceof PacemakerError)) return error;
+  const cause = `${spec.clusterName}: ${fault.text}.`;
+  if (error.kind === "quorum") return new PacemakerError("quorum", `${cause} Until then, no node has quorum.`);
+  return new PacemakerError(
+    error.kind,
+    `${cause} Do that first, because it may be the cause of this:\n${error.message}`,
+    error.host,
+  );
+}
+
+function assertSbdIsDeclared(survey: Survey): void {
+  const [reference] = memberMachines(survey).values();
+  if (reference!.facts.enabledUnits.has("sbd") && !managesSbd(survey))
+    throw new PacemakerError(
+      "conflict",
+      `${survey.spec.clusterName}: the cluster uses sbd, which the program does not declare. If sbd has no shared disk, declare "watchdog". ` +
+        `Otherwise make this change with pcs, and then declare it.`,
+    );
+}
+
 async function planExisting(
   survey: Survey,
   conf: CorosyncConf,
@@ -130,8 +178,6 @@ async function planExisting(
 ): Promise<Step[]> {
   const { spec } = survey;
   const members = memberMachines(survey);
-  assertIsDeclaredCluster(survey, conf, nodes);
-  warnOfOtherCreator(survey);
   const session = sessionOn(survey, members.values());
   const observation = await observe(session);
   const online = new Set(observation.status.nodes.filter((node) => node.online).map(({ name }) => name));
@@ -162,14 +208,7 @@ async function planExisting(
       `${spec.clusterName}: the node ${silent.name} is online, but none of the hosts that answer ssh is that node. ` +
         `It needs the new corosync.conf: make it reachable, or switch it off.`,
     );
-  const [reference] = [...members.values()];
-  const usesSbd = reference!.facts.enabledUnits.has("sbd");
-  if (usesSbd && !managesSbd(survey) && steps.some(({ kind }) => kind !== "reload"))
-    throw new PacemakerError(
-      "conflict",
-      `${spec.clusterName}: the cluster uses sbd, which the program does not declare. If sbd has no shared disk, declare "watchdog". ` +
-        `Otherwise make this change with pcs, and then declare it.`,
-    );
+  if (steps.some(({ kind }) => kind !== "reload")) assertSbdIsDeclared(survey);
   // The present votes hold only until a step changes them. The later steps are checked again when their turn comes.
   const first = steps.find(affectsQuorum);
   // After an interrupted reload, corosync may count by the former file until this run has finished that reload.

@@ -7,6 +7,7 @@ import { findStartRefusal } from "../../model/corosync/votequorum";
 import type { MachineFacts } from "../../model/machine";
 import { checkStartable } from "../../plan/formation/checks";
 import { isStepFailure, type LiveCluster } from "./daemons";
+import { needsReaddressing } from "./readdress";
 import { isRestartFailure, restartDaemons, startCorosync, startPacemaker, writeForRestart } from "./restart";
 import { formerOptions, memberMachines, type Survey } from "./survey";
 
@@ -25,7 +26,7 @@ function isHalfRestarted(survey: Survey): boolean {
 
 /** Whether nodes have to be started before a change can be planned. */
 export function needsRecovery(survey: Survey): boolean {
-  if (!survey.conf) return false;
+  if (!survey.conf || needsReaddressing(survey)) return false;
   const isLockedOut = findStartRefusal(survey.conf) !== undefined && !memberFacts(survey).every(runsCorosync);
   // A cluster that is not yet in the state is changed only if the program allows that.
   const mayChange = survey.record !== undefined || survey.isOwned || survey.spec.adopt === "update";

@@ -4,6 +4,7 @@ import { isDownError } from "../../cluster/machines/reach";
 import { declaredOptions } from "../../model/corosync/options";
 import { joiningBans } from "../../model/nodeSetup";
 import type { ClusterRecord } from "../../plan/formation/spec";
+import { surveyAddresses, warnOfAddressFault } from "./addresses";
 import { recordNodes } from "./record";
 import { withDeviceDrift } from "./deviceDrift";
 import { findDrift, findUndeclaredOptions, formatDrift } from "./drift";
@@ -48,6 +49,8 @@ export async function refreshCluster(request: ClusterRequest): Promise<Refreshed
       spec.clusterName,
       `corosync.conf has options that the program does not declare: ${[...undeclared].map((pair) => pair.join("=")).join(", ")}. They are left as they are.`,
     );
+  const listed = record.nodes.map((node) => ({ ...node, addresses: conf.node(node.name)?.addresses ?? [] }));
+  warnOfAddressFault(survey, await surveyAddresses(survey, listed));
   await warnOfWaitingNodes(survey);
   return {
     record: { ...record, nodes: recordNodes(survey, conf, record.nodes) },

@@ -11,6 +11,7 @@ import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import type { CorosyncConf } from "../../model/corosync/conf";
 import { hasFinishedOperation, parseOperationHistory } from "../../model/history";
 import { withoutMaintenanceMode } from "../../model/hypotheticalCluster";
+import type { PendingStep } from "../../model/machine";
 import { addClusterMark, removeClusterMark } from "../../model/nodeSetup";
 import { clusterMarks } from "../../model/settings";
 import { parseSimulatedActions } from "../../model/simulatedActions";
@@ -31,7 +32,7 @@ const maintenanceMark = "pulumi-maintenance";
 const settleTimeoutSeconds = 180;
 
 /** Refuses a restart if DLM runs: it uses corosync itself, and fences a node on which corosync ends. */
-export function assertRestartable(clusterName: string, { status }: Observation): void {
+export function assertRestartable(clusterName: string, { status }: Pick<Observation, "status">): void {
   const lockManager = [...status.resources.values()].find(({ agent, active }) => active && agent.endsWith(":controld"));
   if (lockManager)
     throw new PacemakerError(
@@ -77,14 +78,22 @@ async function enterMaintenance(cluster: LiveCluster): Promise<void> {
 }
 
 /** Gives the file to all members, with a mark that stays until corosync has restarted. */
-export async function writeForRestart(cluster: LiveCluster, conf: CorosyncConf): Promise<void> {
-  await runActionOnAll([...cluster.members.values()], ["write", "restart"], [toBase64(conf.text)]);
+export async function writeForRestart(
+  cluster: LiveCluster,
+  conf: CorosyncConf,
+  mark: PendingStep = "restart",
+): Promise<void> {
+  await runActionOnAll([...cluster.members.values()], ["write", mark], [toBase64(conf.text)]);
   cluster.conf = conf;
 }
 
-export async function restartDaemons(cluster: LiveCluster, conf: CorosyncConf): Promise<void> {
+export async function restartDaemons(
+  cluster: LiveCluster,
+  conf: CorosyncConf,
+  mark: PendingStep = "restart",
+): Promise<void> {
   const machines = [...cluster.members.values()];
-  await writeForRestart(cluster, conf);
+  await writeForRestart(cluster, conf, mark);
   // Pacemaker needs corosync on every node in order to shut down cleanly.
   await runActionOnAll(machines, ["stop", "pacemaker"]);
   await runActionOnAll(machines, ["stop", "corosync", ...(conf.device ? [devicePackage] : [])]);
@@ -92,7 +101,7 @@ export async function restartDaemons(cluster: LiveCluster, conf: CorosyncConf): 
   // Pacemaker would take a node that corosync does not see for lost.
   await waitForMembership(cluster);
   await startPacemaker(cluster);
-  await runActionOnAll(machines, ["finish", "restart"]);
+  await runActionOnAll(machines, ["finish", mark]);
 }
 
 export async function startCorosync({ members, conf }: LiveCluster): Promise<void> {
@@ -111,11 +120,16 @@ export async function startPacemaker(cluster: LiveCluster): Promise<void> {
   await waitUntilOnline(cluster, [...cluster.running]);
 }
 
-/** Ends our maintenance mode, if it is on, as soon as Pacemaker would leave every running resource where it is. */
-export async function leaveMaintenance(cluster: LiveCluster): Promise<void> {
+/**
+ * Ends our maintenance mode, if it is on, as soon as Pacemaker would leave every running resource where it is.
+ *
+ * @param patienceSeconds after this time, an idle Pacemaker may stop and move resources too, as it must after a split
+ */
+export async function leaveMaintenance(cluster: LiveCluster, patienceSeconds = Infinity): Promise<void> {
   const session = liveSession(cluster);
   if (!(maintenanceMark in clusterMarks((await observe(session)).cib))) return;
-  await waitUntilSettled(cluster, findDisruptions);
+  const end = performance.now() + scaleLimit(session.connection, patienceSeconds * 1000);
+  await waitUntilSettled(cluster, async (observation) => (performance.now() > end ? [] : findDisruptions(observation)));
   await transact(session, "leave maintenance mode", ({ cib }) => [
     setProperties({ "maintenance-mode": "" }),
     ...removeClusterMark(cib, maintenanceMark),

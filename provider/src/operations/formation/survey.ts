@@ -256,7 +256,7 @@ async function planNode(survey: Survey, host: string): Promise<PlannedNode> {
  * Returns the IP address at which ssh reaches the machine. A host name is not resolved there, because on Debian a
  * machine's own name is 127.0.1.1.
  */
-async function sshAddress({ host }: Machine): Promise<string> {
+export async function sshAddress({ host }: Machine): Promise<string> {
   if (isIP(host.address)) return host.address;
   const { stdout } = await host.exec(["/usr/bin/printenv", "SSH_CONNECTION"], { reads: true, rights: "login" });
   return stdout.split(" ")[2] ?? host.address;

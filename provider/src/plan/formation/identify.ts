@@ -64,8 +64,13 @@ export function identifyCluster(
     const recorded = record?.nodes.find((node) => node.host === host);
     const own = findOwnNode(conf, facts, recorded?.name);
     const listed = own && reference?.conf.node(own.name);
+    if (!listed) continue;
+    // A run that changed the hosts and the addresses may have been killed when only some nodes had the new file.
+    const isMoving =
+      isRestarting(facts) ||
+      (isRestarting(reference!.facts) && listed.addresses.every((one) => facts.addresses.includes(one)));
     // Another machine may have taken over the name of a node that was removed while it was down.
-    if (listed && (recorded || isDeepStrictEqual(own.addresses, listed.addresses))) members.set(host, listed.name);
+    if (recorded || isMoving || isDeepStrictEqual(own.addresses, listed.addresses)) members.set(host, listed.name);
   }
   // Two clusters may share a name and a key, so a leftover must also have a node in common with this one.
   const hasCommonNode = ({ nodes }: CorosyncConf): boolean =>
@@ -84,6 +89,8 @@ export function identifyCluster(
   const isOwned = owned.some((machine) => ours.includes(machine));
   return { conf: reference?.conf, isOwned, members, leftovers, foreign };
 }
+
+const isRestarting = ({ pending }: MachineFacts): boolean => pending === "restart" || pending === "addresses";
 
 /** Returns the digest that inspect.sh prints for a key, which is given in base64. */
 const digestOfKey = (key: string): string => createHash("sha256").update(key, "base64").digest("hex");

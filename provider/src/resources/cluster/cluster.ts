@@ -1,6 +1,7 @@
 /** The Cluster resource type: the machines, their packages, and corosync's configuration. */
 import { isDeepStrictEqual } from "node:util";
 import { isDownError } from "../../cluster/machines/reach";
+import { askAllMachines } from "../../cluster/nodes/machineReport";
 import { pendingMembership } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import { define } from "../../lifecycle/define";
@@ -8,6 +9,7 @@ import { IncompleteChangeError } from "../../lifecycle/resourceType";
 import { holdsUnknown } from "../../lifecycle/schema";
 import type { CommonInputs, Properties } from "../../manifest/inputs";
 import { clusterTraits } from "../../manifest/traits";
+import { findReportedAddressFault } from "../../model/hostReport";
 import { convergeCluster, UnfinishedClusterError } from "../../operations/formation/converge";
 import { destroyCluster } from "../../operations/formation/destroy";
 import { describeOpenings } from "../../operations/formation/firewall";
@@ -89,6 +91,17 @@ export const cluster = define<Properties>()({
   // `reviewChange` takes the place of these two.
   preflight: () => Promise.resolve(),
   previewChange: () => Promise.resolve(),
+
+  // A machine loses an address without any change of the program, so even an update without changes asks.
+  async previewWarnings({ session, state }) {
+    const nodes = recordOf(state)?.nodes ?? [];
+    const reports = (await askAllMachines(session)).map((report) => ({
+      ...report,
+      node: nodes.find(({ host }) => host === report.address)?.name,
+    }));
+    const fault = findReportedAddressFault(reports);
+    if (fault) session.reporter.warnOnce(specOf(state).clusterName, `${fault.text}.`);
+  },
 
   isUnfinished: ({ pendingNodes, drift }) => pendingNodes !== undefined || drift !== undefined,
 
