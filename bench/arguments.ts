@@ -10,6 +10,7 @@ export const parts = [
   "requires",
   "intake",
   "moves",
+  "idle-move",
   "two-nodes",
   "keepalived",
   "hang",
@@ -64,6 +65,7 @@ results.svg and the tables of docs/reference/measurements.md.
                      requires         a planned failover with and without required services, cold and hot
                      intake           a full queue and a hung policy server, beside a hung Postfix (slow)
                      moves            a planned move, a kill, a hang and a power cut, without and with gracePeriod (slow)
+                     idle-move        how long clients wait in a planned move beside an idle connection
                      two-nodes        the guide's program on two nodes beside keepalived: faults, bad days, idle cost (slow)
                      keepalived       moves, crashes and dead links, with default and fast values, beside keepalived (slow)
                      hang             the same for a hung Postfix

@@ -12,7 +12,7 @@ import { measureIntake } from "./intake";
 import { measureKeepalived } from "./keepalived/measure";
 import { describeMachine, thisMachine } from "../harness/figures/machine";
 import { runInterleaved, load, type Figures } from "./measure";
-import { measureMoves } from "./moves";
+import { measureIdleMove, measureMoves } from "./moves";
 import { placementBenchmarks } from "./placement";
 import { changeBenchmarks, previewBenchmarks } from "./preview";
 import { publish } from "./publish";
@@ -88,6 +88,7 @@ const work: Record<SharedPart, (bench: Bench) => Promise<string[]>> = {
   requires: ({ options, ...bench }) => measureRequires({ ...bench, rounds: options.rounds, say }),
   intake: ({ options, ...bench }) => measureIntake({ ...bench, rounds: options.drillRounds, say }),
   moves: ({ options, ...bench }) => measureMoves({ ...bench, rounds: options.drillRounds, say }),
+  "idle-move": ({ options, ...bench }) => measureIdleMove({ ...bench, rounds: options.rounds, say }),
   writers: ({ options, lab, figures }) => measureWriters(lab, options.writerRounds, figures, say),
 };
 

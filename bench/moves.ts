@@ -2,6 +2,7 @@
 import { waitOnline, type Lab } from "../lab";
 import type { Standby } from "../harness/postfix/standby";
 import { underLoad } from "../harness/delivery/load";
+import { openSession } from "../harness/delivery/openSession";
 import { deliveryInputs, readmeInputs, recipient } from "../harness/delivery/stack";
 import { hungPostfix } from "../harness/intake/conditions";
 import { makeSticky, restore } from "../harness/intake/stack";
@@ -11,7 +12,7 @@ import { LabStack } from "./failover";
 import { cutPower, outageSeconds, restorePower } from "./faults";
 import { awaitEndOfCheck, type IntakeRun } from "./intake";
 import { runInterleaved, type Benchmark } from "./measure";
-import { moveFigure, type MoveMeasure } from "./movesFigures";
+import { idleMoveFigure, moveFigure, type MoveMeasure } from "./movesFigures";
 import { BenchProject } from "./project";
 
 type Measured = Partial<Record<MoveMeasure, number>>;
@@ -43,6 +44,36 @@ export async function measureMoves({ lab, rounds, figures, cleanUp, say }: Intak
   return failures;
 }
 
+async function moveAway(lab: Lab, node: string): Promise<void> {
+  await sh(lab, node, `crm_attribute --node ${node} --name standby --update on`);
+  await addressLeaves(lab, node);
+}
+
+/** Measures the longest wait for a greeting in a planned move, just before which another client has fallen silent. */
+export async function measureIdleMove({ lab, rounds, figures, cleanUp, say }: IntakeRun): Promise<string[]> {
+  const stack = new LabStack(lab, await BenchProject.make(lab, "", cleanUp));
+  const relay = await startRelay(lab);
+  const run = () =>
+    stack.with({ ...deliveryInputs("hot"), strandedMail: "leave" }, async () => {
+      await restore(lab, "hot");
+      const node = await addressNode(lab);
+      const { longestWaitSeconds, errors } = await underLoad(lab, { recipient, seconds: [0.5, 0.5] }, async () => {
+        const session = await openSession(lab, "idle");
+        await moveAway(lab, node).finally(() => session.close());
+      });
+      await restore(lab, "hot");
+      if (errors.length > 0) throw new Error(`Clients have seen errors: ${errors.join(", ")}`);
+      return { [idleMoveFigure]: longestWaitSeconds };
+    });
+  try {
+    const failures = await runInterleaved([{ name: "a move beside an idle connection", run }], rounds, figures, say);
+    await stack.destroy();
+    return failures;
+  } finally {
+    await relay.stop();
+  }
+}
+
 /** The shell commands of the faults that `bench:compare` causes on the active node. */
 export const plainFaults: Readonly<Record<string, string>> = {
   "planned move": 'crm_attribute --node "$(uname -n)" --name standby --update on; crm_resource --wait',
@@ -70,10 +101,7 @@ async function measureAll(lab: Lab, standby: Standby, isGraceful: boolean): Prom
     await restore(lab, standby);
     return result;
   };
-  const move = async (node: string): Promise<void> => {
-    await sh(lab, node, `crm_attribute --node ${node} --name standby --update on`);
-    await addressLeaves(lab, node);
-  };
+  const move = (node: string): Promise<void> => moveAway(lab, node);
   const loaded = await onActiveNode((node) => underLoad(lab, { recipient }, () => move(node)));
   const faultUnderLoad = (script: string): Promise<number> =>
     onActiveNode(async (node) => {

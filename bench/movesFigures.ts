@@ -1,4 +1,4 @@
-/** The names of the figures of the part "moves". */
+/** The names of the figures of the parts "moves" and "idle-move". */
 
 export const moveMeasures = [
   "planned move, longest wait",
@@ -12,3 +12,5 @@ export type MoveMeasure = (typeof moveMeasures)[number];
 
 export const moveFigure = (standby: "cold" | "hot", isGraceful: boolean, measure: MoveMeasure): string =>
   `moves: ${standby} ${isGraceful ? "with" : "without"} gracePeriod, ${measure}`;
+
+export const idleMoveFigure = "idle-move: hot, longest wait";

@@ -6,6 +6,7 @@ import { costFigure, costMeasures, costPrograms } from "./costFigures";
 import { describeMachine } from "../harness/figures/machine";
 import { withTwoDigits, type Figures } from "./measure";
 import { keepalivedHead, keepalivedRows } from "./keepalived/table";
+import { idleMoveFigure } from "./movesFigures";
 import { costRatios, ratios, replicationRatio, twoNodeIdleRatio, type Derived } from "./ratios";
 import { replicationFigures } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
@@ -42,6 +43,11 @@ function tablesOf(figures: Figures): Record<string, string> {
     "two-nodes-clients": twoNodeClientsTable(figures),
     "two-nodes-idle": twoNodeIdleTable(figures),
     requires: requiresTable(figures),
+    "idle-move": mediansTable(
+      figures,
+      ["planned move in hot standby", "seconds"],
+      [["longest wait beside an idle connection", idleMoveFigure]],
+    ),
     keepalived: measuredTable(keepalivedHead, keepalivedRows(figures)),
     hang: hangTable(figures),
     replication: replicationTable(figures),

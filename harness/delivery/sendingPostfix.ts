@@ -16,6 +16,8 @@ export interface SenderOptions {
   readonly backlog: number;
   /** Default: messages are added until `finish`. */
   readonly total?: number;
+  /** Whether it demands STARTTLS, and reuses those connections too. */
+  readonly usesTls?: boolean;
 }
 
 export interface SenderOutcome {
@@ -56,6 +58,10 @@ smtp_destination_concurrency_limit = ${connections}
 smtp_data_done_timeout = 60s
 `;
 
+const tlsParameters = `smtp_tls_security_level = encrypt
+smtp_tls_connection_reuse = yes
+`;
+
 const masterCf = `feed unix n - n - - smtpd
 cleanup unix n - n - 0 cleanup
 qmgr unix n - n 300 1 qmgr
@@ -70,6 +76,8 @@ error unix - - n - - error
 retry unix - - n - - error
 anvil unix - - n - 1 anvil
 scache unix - - n - 1 scache
+tlsmgr unix - - n 1000? 1 tlsmgr
+tlsproxy unix - - n - 0 tlsproxy
 postlog unix-dgram n - n - 1 postlogd
 `;
 
@@ -101,12 +109,13 @@ function parseLog(log: string): SenderOutcome {
 
 export function startSendingPostfix(
   lab: Lab,
-  { recipients, connections, backlog, total = 0 }: SenderOptions,
+  { recipients, connections, backlog, total = 0, usesTls = false }: SenderOptions,
 ): SendingPostfix {
   const folder = mkdtempSync(join(tmpdir(), "soak-sender-"));
   chmodSync(folder, 0o755);
   mkdirSync(join(folder, "etc"));
-  const files = { "etc/main.cf": mainCf(lab, connections), "etc/master.cf": masterCf, log: "", submitted: "" };
+  const main = mainCf(lab, connections) + (usesTls ? tlsParameters : "");
+  const files = { "etc/main.cf": main, "etc/master.cf": masterCf, log: "", submitted: "" };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   const read = (name: keyof typeof files): string => readFileSync(join(folder, name), "utf8");
   const script = readFileSync(join(__dirname, "sendingPostfix.py"), "utf8");

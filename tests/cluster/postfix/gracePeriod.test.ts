@@ -1,16 +1,15 @@
 /** `gracePeriod` under faults, beside firewalls, and through changes of the program. delivery.test.ts has the main case. */
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { inNamespace, type Lab } from "../../../lab";
+import type { Lab } from "../../../lab";
 import { startLoad, summarize, underLoad } from "../../../harness/delivery/load";
+import { openSession, type OpenSession } from "../../../harness/delivery/openSession";
 import { startSendingPostfix } from "../../../harness/delivery/sendingPostfix";
 import { deliveryInputs, recipient } from "../../../harness/delivery/stack";
 import { awaitIdle, makeSticky, restore } from "../../../harness/intake/stack";
-import { missingAfter, startRelay } from "../../../harness/mail/relay";
+import { missingAfter, relayHost, startRelay } from "../../../harness/mail/relay";
 import { packagePath } from "../../../provider/src/postfix/agent/files";
 import { addClientIp6 } from "../examples/client";
 import { installFirewall } from "../formation/firewallPackages";
@@ -46,16 +45,21 @@ const suite = oneSuite("trixie");
 const pauseTable = "pulumi-pacemaker-smtp_service-pause";
 const ip6 = "2001:db8::25";
 
-/** Opens a session that says nothing, until the test ends. */
-async function openIdleSession(t: TestContext, lab: Lab, port = 25): Promise<void> {
-  const [file = "", ...args] = inNamespace(lab.namespace, [
-    "bash",
-    "-c",
-    `exec cat </dev/tcp/${lab.floatingAddress}/${port}`,
-  ]);
-  const child = spawn(file, args, { stdio: ["ignore", "pipe", "ignore"] });
-  t.after(() => child.kill());
-  await once(child.stdout, "data");
+/** Opens a session that stays in a transaction until the test ends, and for which a pause therefore waits. */
+async function openTransaction(t: TestContext, lab: Lab, port = 25): Promise<OpenSession> {
+  const session = await openSession(lab, "in a transaction", port);
+  t.after(() => session.close());
+  return session;
+}
+
+const seesItsEnd = (session: OpenSession) =>
+  eventually("the client to see the end", () => Promise.resolve(session.hasEnded() || undefined));
+
+/** Runs a script of this folder with the installed package, in a network of its own. Returns its lines. */
+async function inOwnNetwork(lab: Lab, script: string, ...args: string[]): Promise<string[]> {
+  const installed = packagePath({ check: "smtp_check", service: "smtp_service" });
+  const python = ["python3", "-Bc", readFileSync(join(__dirname, script), "utf8"), installed];
+  return (await onNode(lab, "node-01", "unshare", "--net", ...python, ...args)).trim().split("\n");
 }
 
 /** How often a stop on the node has waited for the whole grace period. */
@@ -68,9 +72,9 @@ const expiries = async (lab: Lab, node: string) =>
     ),
   );
 
-/** Begins a move that waits for an idle session. */
+/** Begins a move that waits for a transaction. */
 async function beginSlowMove(t: TestContext, lab: Lab, node: string): Promise<void> {
-  await openIdleSession(t, lab);
+  await openTransaction(t, lab);
   await sh(lab, node, `crm_resource --ban --resource smtp_ip --node ${node}`);
   await eventually("the pause", () => sh(lab, node, `nft list table inet ${pauseTable}`));
 }
@@ -114,11 +118,11 @@ test(`gracePeriod (${suite})`, async (t) => {
   };
   succeeded(await project.up());
 
-  /** Changes the program while a session is idle, for which a pause would wait. */
+  /** Changes the program while a transaction is open, for which a pause would wait. */
   async function assertRestartsNothing(t: TestContext, inputs: object) {
     const node = await addressNode(lab);
     const [operations, before, waits] = [await Operations.watch(lab), await masters(lab), await expiries(lab, node)];
-    await openIdleSession(t, lab);
+    await openTransaction(t, lab);
     await up(program(inputs));
     await awaitIdle(lab);
     assert.deepEqual(
@@ -188,17 +192,38 @@ test(`gracePeriod (${suite})`, async (t) => {
   });
 
   await t.test("only a segment of exactly RSET ends a session, and none does if nft refuses the rule", async () => {
-    const python = [
-      "python3",
-      "-Bc",
-      readFileSync(join(__dirname, "reuse.py"), "utf8"),
-      packagePath({ check: "smtp_check", service: "smtp_service" }),
-    ];
-    const fates = async (...args: string[]) =>
-      (await onNode(lab, "node-01", "unshare", "--net", ...python, ...args)).trim().split("\n");
+    const fates = (...args: string[]) => inOwnNetwork(lab, "reuse.py", ...args);
     for (const address of [lab.floatingAddress, ip6])
       assert.deepEqual(await fates(address, "knows"), ["reset", "passed", "passed", "passed", "3"]);
     assert.deepEqual(await fates(lab.floatingAddress, "refuses"), ["passed", "passed", "passed", "passed", "4"]);
+  });
+
+  await t.test("a silent client sees a reset, also if the kernel cannot destroy a socket", async () => {
+    for (const address of [lab.floatingAddress, ip6])
+      for (const kernel of ["can", "cannot"])
+        assert.deepEqual(await inOwnNetwork(lab, "resets.py", address, kernel), ["reset", "reset", "open", "1"]);
+  });
+
+  await t.test("an idle session does not hold new clients for the period", async (t) => {
+    const node = await addressNode(lab);
+    const before = await expiries(lab, node);
+    const session = await openSession(lab, "idle");
+    t.after(() => session.close());
+    await sh(lab, node, `crm_resource --ban --resource smtp_ip --node ${node}`);
+    await addressLeaves(lab, node);
+    await liftBan(lab, "cold");
+    assert.equal(await expiries(lab, node), before);
+    await seesItsEnd(session);
+  });
+
+  await t.test("a transaction with a proxy filter is not taken for an idle session", async (t) => {
+    await setParameter(t, lab, "smtpd_proxy_filter", relayHost);
+    const node = await addressNode(lab);
+    const before = await expiries(lab, node);
+    await beginSlowMove(t, lab, node);
+    await addressLeaves(lab, node);
+    await liftBan(lab, "cold");
+    assert.equal(await expiries(lab, node), before + 1);
   });
 
   await t.test("a throttled backlog does not hold new clients for the period", async (t) => {
@@ -225,7 +250,7 @@ test(`gracePeriod (${suite})`, async (t) => {
     assert.equal(await expiries(lab, node), before + 1);
   });
 
-  await t.test("an idle session delays a move only by the bound, also across a reload of the firewall", async (t) => {
+  await t.test("a transaction delays a move only by the bound, also across a reload of the firewall", async (t) => {
     const node = await addressNode(lab);
     const before = await expiries(lab, node);
     await beginSlowMove(t, lab, node);
@@ -256,7 +281,7 @@ test(`gracePeriod (${suite})`, async (t) => {
     const withService = (fields: string | null) =>
       program({ ...graceful, postfix: { ...graceful.postfix, master: { "2527/inet": fields } } });
     await up(withService("n - y - - smtpd"));
-    await openIdleSession(t, lab, 2527);
+    await openTransaction(t, lab, 2527);
     const [node, before] = [await addressNode(lab), await masters(lab)];
     project.writeProgram(withService(null));
     const { output } = succeeded(await project.preview());
@@ -271,7 +296,7 @@ test(`gracePeriod (${suite})`, async (t) => {
       const node = await addressNode(lab);
       await sh(lab, node, "postconf -M '2527/inet=2527 inet n - y - - smtpd'; postfix reload");
       await eventually("the new port", () => sh(lab, node, "ss -Htln sport = :2527 | grep ."));
-      await openIdleSession(t, lab, 2527);
+      await openTransaction(t, lab, 2527);
       await sh(lab, node, "postconf -MX 2527/inet; postfix reload");
       await addressLeaves(lab, node);
       assert.match((await checkLog(lab, node)).join("\n"), /the master process is stuck in a loop/);
@@ -281,7 +306,7 @@ test(`gracePeriod (${suite})`, async (t) => {
   await t.test("recovery from a crash waits for no session", async (t) => {
     const node = await addressNode(lab);
     const [before, operations] = [await expiries(lab, node), await Operations.watch(lab)];
-    await openIdleSession(t, lab);
+    await openTransaction(t, lab);
     await sh(lab, node, "pkill -KILL -x master");
     await eventually(
       "the restart",
@@ -326,6 +351,16 @@ test(`gracePeriod (${suite})`, async (t) => {
   await t.test("a change to hot standby restarts nothing", async (t) => {
     await assertRestartsNothing(t, hot);
     nothingChanged(await project.up(["--refresh"]));
+  });
+
+  await t.test("a transaction that outlasts the period is reset, although Postfix does not stop", async (t) => {
+    await restore(lab, "hot");
+    const node = await addressNode(lab);
+    const session = await openTransaction(t, lab);
+    await sh(lab, node, `crm_resource --ban --resource smtp_ip --node ${node}`);
+    await addressLeaves(lab, node);
+    await seesItsEnd(session);
+    await liftBan(lab, "hot");
   });
 
   await t.test("a drill notices a crash in hot standby, although no connection is refused", async () => {

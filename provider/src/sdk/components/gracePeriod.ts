@@ -51,7 +51,7 @@ const longestSafeSeconds = 10;
 function warnOfLongPeriod({ name, parent }: AgentOwner, seconds: number): void {
   if (seconds <= longestSafeSeconds) return;
   void pulumi.log.warn(
-    `${name}: clients may not wait out this gracePeriod. One idle session makes new connections wait for the whole period and the move, ` +
+    `${name}: clients may not wait out this gracePeriod. One long transaction makes new connections wait for the whole period and the move, ` +
       `and a client with a timeout of 30 s, such as Postfix, makes its last attempt after 15 to 19 s. Set it to "${longestSafeSeconds}s" or less.`,
     parent,
   );

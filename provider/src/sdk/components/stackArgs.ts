@@ -38,10 +38,10 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
   /**
    * Lets clients wait during a planned move or restart. New connections to `listeningPorts` wait until Postfix takes
    * mail again. Open sessions, and the delivery of their mail, get at most this time to finish: whole seconds, up to
-   * "2min". Above "10s", waiting clients can time out. A session that outlasts the period is broken, as is that of a
-   * busy pool or one that is reused inside TLS. One that sends RSET is reset, upon which a sending Postfix connects again
-   * without an error. Recovery from a failure does not wait. This installs a resource agent on every node, and needs
-   * nftables there. Default: a move breaks open sessions, and new connections are refused meanwhile.
+   * "2min". Above "10s", waiting clients can time out. A session that is idle, or is between two messages, is reset,
+   * upon which a sending Postfix or a pool connects again. So is one that outlasts the period. Recovery from a failure
+   * does not wait. This installs a resource agent on every node, and needs nftables there. Default: a move breaks open
+   * sessions, and new connections are refused meanwhile.
    *
    * @example
    * gracePeriod: "10s"

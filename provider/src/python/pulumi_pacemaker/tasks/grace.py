@@ -1,6 +1,7 @@
 """The task "grace". Its resource starts after Postfix and the address, and so Pacemaker stops it before them.
 
-In a planned stop, it pauses new connections, and waits for the open sessions and for the delivery of their mail.
+In a planned stop, it pauses new connections, and waits for the open sessions and for the delivery of their mail. No
+session is left open when the address goes.
 """
 
 import contextlib
@@ -16,6 +17,7 @@ from pulumi_pacemaker.delivery import pauses
 from pulumi_pacemaker.pacemaker import companions, ocf
 from pulumi_pacemaker.postfix import instance, queued
 from pulumi_pacemaker.tasks import pause
+from pulumi_pacemaker.tasks.ending import Ending
 from pulumi_pacemaker.tasks.stack import Stack, declared_addresses
 
 # New clients wait for each millisecond after the last session, and a late end can cost them a whole second more.
@@ -41,7 +43,6 @@ def monitor(resource: str, cache: Cache) -> None:
 
 
 def stop(resource: str) -> None:
-    deadline = time.monotonic() + int(ocf.option("seconds"))
     remembered = []
     with contextlib.suppress(FileNotFoundError):
         remembered = addresses_file(resource).read_text().split()
@@ -50,8 +51,14 @@ def stop(resource: str) -> None:
     if not stopping:
         return
     addresses = {*remembered, *stack.addresses.values()}
+    # Sessions go on at an address that stays, unless Postfix stops.
+    staying = {address for name, address in stack.addresses.items() if not stopping & {name, stack.service}}
+    ending = Ending(addresses - staying, stack.status.unit_of(stack.service))
+    if not ending.await_silent():
+        return
+    deadline = time.monotonic() + int(ocf.option("seconds"))
     pause.begin(stack.service, addresses, deadline)
-    await_quiet(stack.service, addresses, own_queue(stack) if stack.service in stopping else None, deadline)
+    await_quiet(stack.service, ending, own_queue(stack) if stack.service in stopping else None, deadline)
 
 
 def own_queue(stack: Stack) -> Optional[str]:
@@ -101,19 +108,23 @@ class Deliveries:
         return left <= pace * (self.deadline - now)
 
 
-def await_quiet(service: str, addresses: Set[str], queue: Optional[str], deadline: float) -> None:
+def await_quiet(service: str, ending: Ending, queue: Optional[str], deadline: float) -> None:
     """Also returns when the pause has ended, because of a fault, maintenance mode or a lifted ban."""
     now = time.monotonic()
-    sessions = pause.Sessions(service, addresses, now + min(HEAD_START_SECONDS, (deadline - now) / 4))
+    sessions = pause.Sessions(service, ending.addresses, now + min(HEAD_START_SECONDS, (deadline - now) / 4))
     deliveries = None if queue is None else Deliveries(queue, deadline)
     while not pauses.is_abandoned(service):
         count = sessions.count()
         if count == 0 and not (deliveries and deliveries.are_worth_waiting_for()):
+            ending.end_all(sessions)
             return
         if time.monotonic() >= deadline:
             rest = f"{count} sessions are open" if count else "mail is still being delivered"
             syslog.syslog(syslog.LOG_WARNING, f"the grace period of {service} has ended: {rest}")
+            ending.end_all(sessions)
             return
+        if count:
+            ending.end_unneeded(sessions)
         time.sleep(POLL_SECONDS)
     # The last count may have renewed its table after the end of the pause.
     pause.end(service)

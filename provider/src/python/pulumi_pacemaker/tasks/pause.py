@@ -28,7 +28,10 @@ class Sessions:
     def __init__(self, service: str, addresses: Set[str], resets_from: float) -> None:
         self.table = reuse_table_name(service)
         self.addresses = addresses
+        self.resets_from = resets_from
         self.next_renewal = resets_from
+        self.marks = rules.NO_MARKS
+        self.has_table = False
         self.is_resetting = False
         self.has_warned = False
         # Only the client gets the reset, so the kernel still lists these sessions.
@@ -38,21 +41,31 @@ class Sessions:
         clients = sockets.clients(ports(), self.addresses)
         if clients:
             self.end_reused()
-        return sum(one not in self.ended for one in clients)
+        return len(set(clients) - self.gone())
+
+    def gone(self) -> Set[Tuple[str, int]]:
+        return self.ended | self.marks.cut
+
+    def mark(self, marks: rules.Marks) -> None:
+        if marks != self.marks:
+            self.marks, self.next_renewal = marks, 0
+            self.end_reused()
 
     def end_reused(self) -> None:
         """If nft or the kernel refuses the table, the sessions stay open, and the pause is not affected."""
         try:
-            if time.monotonic() >= self.next_renewal:
-                self.next_renewal = time.monotonic() + RENEWAL_SECONDS
-                rules.renew(self.table, rules.reuse_table(self.addresses, ports()))
-                self.is_resetting = True
-            if self.is_resetting:
+            now = time.monotonic()
+            if now >= self.next_renewal:
+                ends_rset = now >= self.resets_from
+                self.next_renewal = now + RENEWAL_SECONDS if ends_rset else self.resets_from
+                rules.renew(self.table, rules.reuse_table(self.addresses, ports(), self.marks, ends_rset))
+                self.has_table, self.is_resetting = True, ends_rset
+            if self.has_table:
                 self.ended |= rules.ended_clients(self.table)
         except subprocess.SubprocessError as error:
             if not self.has_warned:
                 syslog.syslog(syslog.LOG_WARNING, f"connections that clients reuse may stay open: {error}")
-            self.is_resetting, self.has_warned = False, True
+            self.has_table, self.is_resetting, self.has_warned = False, False, True
 
 
 def end(service: str) -> None:

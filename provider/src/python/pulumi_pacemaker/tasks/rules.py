@@ -1,20 +1,36 @@
 """The nftables tables of a planned move.
 
-Two make a new connection wait, because the client repeats a request without an answer. The third ends a connection
-that its client is about to reuse. No table accepts or alters a packet, so they work beside any other firewall. None
-affects the loopback address, from which the health check connects.
+Two make a new connection wait, because the client repeats a request without an answer. The third ends open
+connections. No table accepts or alters a packet, so they work beside any other firewall. None affects the loopback
+address, from which the health check connects.
 """
 
 import ipaddress
 import re
 import subprocess
-from typing import Iterable, List, Set, Tuple
+from typing import AbstractSet, Iterable, List, NamedTuple, Set, Tuple
 
 from pulumi_pacemaker.pacemaker.cluster import COMMAND_TIMEOUT_SECONDS, run
 
 # The kernel itself ends a pause after this time, unless a process renews it.
 LEASE_SECONDS = 5
 RSET = b"RSET\r\n"
+# Old kernels cannot address the payload itself, so a match needs a rule for each size of the TCP header.
+HEADER_WORDS = range(5, 16)
+
+
+class Marks(NamedTuple):
+    """The clients that a `reuse_table` treats specially, each with its address and its port."""
+
+    # These have begun a message during the pause. They are reset when they go on to another one.
+    served: AbstractSet[Tuple[str, int]] = frozenset()
+    # Their data is dropped, except for QUIT. They repeat it, so a hold that is lifted has only delayed them.
+    held: AbstractSet[Tuple[str, int]] = frozenset()
+    # Whatever these send is answered with a reset.
+    cut: AbstractSet[Tuple[str, int]] = frozenset()
+
+
+NO_MARKS = Marks()
 
 
 def matches(addresses: Iterable[str], own: str, peer: str) -> List[str]:
@@ -55,28 +71,55 @@ def noreset_table(addresses: Iterable[str], ports: List[int]) -> str:
     return "\n".join(["chain output { type filter hook output priority -300;", *rules, "}"])
 
 
-def reuse_table(addresses: Iterable[str], ports: List[int]) -> str:
-    """Answers a segment that consists of the command RSET with a reset, and records the client.
+def beginning_with(*texts: bytes) -> List[str]:
+    """The matches of the segments whose data begins with one of the texts."""
+    return [
+        f"tcp doff {words} @th,{32 * words},{8 * len(text)} 0x{text.hex()}" for text in texts for words in HEADER_WORDS
+    ]
+
+
+def coming_from(clients: AbstractSet[Tuple[str, int]]) -> List[str]:
+    """For each family, the match of the segments that the clients send."""
+    families = {
+        family: ", ".join(f"{host} . {port}" for host, port in sorted(clients) if (":" in host) == (family == "ip6"))
+        for family in ("ip", "ip6")
+    }
+    return [f"{family} saddr . tcp sport {{ {elements} }}" for family, elements in families.items() if elements]
+
+
+def reuse_table(addresses: Iterable[str], ports: List[int], marks: Marks = NO_MARKS, ends_rset: bool = True) -> str:
+    """Answers a segment that consists of the command RSET with a reset, applies the marks, and records each reset.
 
     A sending Postfix tests a cached connection with RSET, and opens a new one if that fails. A reset cannot lose a
     message, even if the segment is a part of one: the client keeps each message for which it has got no reply.
     """
-    # Old kernels cannot address the payload itself, so there is a rule for each size of the TCP header.
-    resets = [
-        f"{family} length {header + 4 * words + len(RSET)} tcp doff {words} "
-        f"@th,{32 * words},{8 * len(RSET)} 0x{RSET.hex()} "
-        f"add @ended_{family} {{ {family} saddr . tcp sport }} reject with tcp reset"
+    rset = [
+        f"{family} length {header + 4 * words + len(RSET)} {match} goto finish"
         for family, header in (("ip", 20), ("ip6", 0))
-        for words in range(5, 16)
+        for words, match in zip(HEADER_WORDS, beginning_with(RSET))
     ]
+    next_message = beginning_with(b"NOOP\r\n", b"noop\r\n", b"MAIL FROM:", b"mail FROM:", b"mail from:")
+    chains = {
+        "finish": [
+            f"meta nfproto {protocol} add @ended_{family} {{ {family} saddr . tcp sport }} reject with tcp reset"
+            for family, protocol in (("ip", "ipv4"), ("ip6", "ipv6"))
+        ],
+        "served": [f"{one} goto finish" for one in next_message],
+        # The last segment of each write has the flag PSH. Bare acknowledgements pass.
+        "held": [*(f"{one} return" for one in beginning_with(b"QUIT\r\n", b"quit\r\n")), "tcp flags & psh == psh drop"],
+        "segment": [
+            *(f"{one} tcp flags & syn == 0 goto finish" for one in coming_from(marks.cut)),
+            *(rset if ends_rset else []),
+            *(f"{one} jump served" for one in coming_from(marks.served)),
+            *(f"{one} jump held" for one in coming_from(marks.held)),
+        ],
+    }
     return "\n".join(
         [
             leased_ports(ports),
             "set ended_ip { type ipv4_addr . inet_service; size 65535; flags dynamic; }",
             "set ended_ip6 { type ipv6_addr . inet_service; size 65535; flags dynamic; }",
-            "chain segment {",
-            *resets,
-            "}",
+            *(line for name, rules in chains.items() for line in (f"chain {name} {{", *rules, "}")),
             "chain input { type filter hook input priority -300;",
             *(f"{one} tcp dport @ports jump segment" for one in matches(addresses, "daddr", "saddr")),
             "}",
@@ -87,7 +130,9 @@ def reuse_table(addresses: Iterable[str], ports: List[int]) -> str:
 def ended_clients(name: str) -> Set[Tuple[str, int]]:
     """The address and the port of each client that a `reuse_table` has reset."""
     listing = subprocess.check_output(["nft", "-nn", "list", "table", "inet", name], timeout=COMMAND_TIMEOUT_SECONDS)
-    return {(host, int(port)) for host, port in re.findall(r"([0-9a-f:.]+) \. (\d+)", listing.decode())}
+    # The rules name clients too.
+    recorded = " ".join(re.findall(r"elements = \{([^}]*)\}", listing.decode()))
+    return {(host, int(port)) for host, port in re.findall(r"([0-9a-f:.]+) \. (\d+)", recorded)}
 
 
 def renew(name: str, content: str) -> None:
