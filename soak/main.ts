@@ -18,6 +18,7 @@ import { formatTable } from "../provider/src/commands/format/table";
 import { parseArguments, usage, type SoakOptions } from "./arguments";
 import { chaos } from "./chaos/run";
 import { corosyncRounds } from "./corosync/run";
+import { changeRounds } from "./mail/changes/run";
 import { deliveryRounds } from "./mail/delivery/run";
 import { intakeRounds } from "./mail/intake/run";
 import { networkRounds } from "./mail/network/run";
@@ -159,7 +160,7 @@ const mailRows: string[][] = [];
 
 /** The intake rounds come last, because they leave the queue on a file system that a power cut empties. */
 async function mailRounds(lab: Lab, options: SoakOptions): Promise<number> {
-  const rounds = { network: networkRounds, delivery: deliveryRounds, intake: intakeRounds };
+  const rounds = { network: networkRounds, delivery: deliveryRounds, changes: changeRounds, intake: intakeRounds };
   let code = 0;
   for (const kind of options.mailKinds)
     if (kind !== "operations" && kind !== "splits") code = (await rounds[kind](lab, options, say)) || code;
