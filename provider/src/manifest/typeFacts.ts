@@ -48,6 +48,8 @@ export interface PredictionRequest {
   readonly status: ClusterStatus;
   readonly inputs: Properties;
   readonly previous: Properties | undefined;
+  /** The inputs of each resource of this type that the program declares in this cluster. */
+  readonly declared: readonly Properties[];
 }
 
 export type Outcome =

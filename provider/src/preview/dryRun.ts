@@ -102,7 +102,7 @@ export async function dryRun(
         if (operation.verb !== "delete" && hasWork(operation) && !belongsToOtherCluster(operation))
           await assertAddressMayFloat(session, operation.type, inputs);
         if (runsPreflight) await operation.type.preflight({ session: shadow.session, inputs, previous: undefined });
-        return { operation, ...(await simulateOperation(shadow, cib, prepared[index]!)) };
+        return { operation, ...(await simulateOperation(shadow, cib, prepared[index]!, operations)) };
       } catch (error) {
         return {
           operation,
@@ -244,6 +244,7 @@ async function simulateOperation(
   shadow: ShadowCluster,
   firstCib: Cib,
   { operation, inputs, previous, isUnchanged }: PreparedOperation,
+  operations: readonly Operation[],
 ): Promise<Prediction> {
   const { now, session, installAgents } = shadow;
   const { type, verb, urn, inputs: given, cluster = "same" } = operation;
@@ -268,6 +269,9 @@ async function simulateOperation(
       status: now().status,
       inputs: given,
       previous: operation.previous,
+      declared: operations
+        .filter((other) => other.type.name === type.name && other.verb !== "delete" && !belongsToOtherCluster(other))
+        .map((other) => other.inputs),
     });
   }
   const unknown = [inputs, previous ?? {}]

@@ -92,7 +92,7 @@ export const pairs: readonly Pair[] = [
     deliversTo: `person-${letter}@staff.test`,
   })),
   pair("alias table and domain list", { recipient: "info@listed.test" }, 2612, nothing, (letter, nexthop) => ({
-    main: letter === "a" ? { virtual_alias_domains: "listed.test" } : {},
+    main: letter === "a" ? { virtual_alias_domains: "listed.test" } : undefined,
     maps: {
       virtual: `info@listed.test owner@home.test${letter === "a" ? "" : "\nlisted.test domain"}`,
       transport: `home.test smtp:${nexthop}`,

@@ -43,6 +43,8 @@ import {
 import { compareTablesCommand } from "../../postfix/maps";
 import { redirectParameters } from "../../postfix/tableRedirects";
 import { recordPartlyKnownFiles } from "./plannedPostfix";
+import { reportingLeftovers } from "./leftovers";
+import { findPostfixLeftovers } from "./postfixLeftovers";
 import { warnOfMissingPackages } from "./postfixNeeds";
 import { postfixTrial } from "./postfixTrial";
 import { expectServers, type ServerExpectation } from "../../postfix/trial/expectation";
@@ -89,7 +91,11 @@ const instanceOfUnit = (unit: string | undefined): string =>
 const isSecondaryInstance = (unit: unknown): boolean =>
   typeof unit === "string" ? instanceOfUnit(unit) !== defaultPostfixInstance : unit !== undefined;
 
-const lifecycle = filesLifecycle(declareFiles, estimateDisruption);
+const lifecycle = reportingLeftovers(
+  "postfixConfiguration",
+  findPostfixLeftovers,
+  filesLifecycle(declareFiles, estimateDisruption),
+);
 
 export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
   name: "postfixConfiguration",

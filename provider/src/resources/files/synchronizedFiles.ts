@@ -10,6 +10,8 @@ import type { ClusterSession } from "../../session/clusterSession";
 import { isLauncher, packageOfLauncher, reprobedIds, withSource } from "../../postfix/agent/files";
 import { findInheritedLaunchers, removeFormerLibraries, reprobesOn } from "./agentFiles";
 import { recordPartlyKnownFiles } from "./plannedPostfix";
+import { describeKeptFiles, reportingLeftovers, type Leftovers } from "./leftovers";
+import { isProperties, type Properties } from "../../manifest/inputs";
 import { isPackageFile } from "../../model/files";
 import { readersOfFiles } from "../../postfix/fileReaders";
 
@@ -27,8 +29,12 @@ const schema = inputsOf<SynchronizedFilesArgs>()({
 
 type Inputs = z.output<typeof schema>;
 
-const { delete: removeRecords, ...lifecycle } = filesLifecycle(declareFiles, (status, { activate, service }) =>
-  isServiceStopped(status, service) || activate === undefined || reprobedIds(activate).length > 0 ? "none" : "reload",
+const { delete: removeRecords, ...lifecycle } = reportingLeftovers(
+  "synchronizedFiles",
+  findLeftovers,
+  filesLifecycle(declareFiles, (status, { activate, service }) =>
+    isServiceStopped(status, service) || activate === undefined || reprobedIds(activate).length > 0 ? "none" : "reload",
+  ),
 );
 
 export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
@@ -49,6 +55,12 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
       request.session.pulumi.engine?.isUpdating() && reprobedIds(request.inputs.activate).length > 0;
     if (!isRolledOutNext) await lifecycle.preflight?.(request);
   },
+  async previewChange(request) {
+    await lifecycle.previewChange(request);
+    const { session, inputs, previous } = request;
+    const paths = inputs.removeOnDelete ? findDroppedPaths({ ...previous }, [{ ...inputs }]) : [];
+    if (paths.length > 0) session.reporter.preview(inputs.resourceId, `this change will delete ${paths.join(", ")}.`);
+  },
   async apply({ session, inputs, previous }) {
     const applied = await lifecycle.apply({ session, inputs, previous });
     if (previous && inputs.removeOnDelete) await removeUndeclaredFiles(session, inputs, previous, inputs);
@@ -65,6 +77,19 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
     await removeUndeclaredFiles(session, state, state, { files });
   },
 });
+
+/** Returns the paths of the user's files that only `previous` has. It is empty if the names are unknown or hidden. */
+function findDroppedPaths({ files }: Properties, declared: readonly Properties[]): string[] {
+  return Object.keys(isProperties(files) ? files : {}).filter(
+    (path) => !isPackageFile(path) && declared.every((one) => isProperties(one.files) && !(path in one.files)),
+  );
+}
+
+function findLeftovers(previous: Properties, declared: readonly Properties[]): Leftovers {
+  const { removeOnDelete } = declared.find(({ resourceId }) => resourceId === previous.resourceId) ?? previous;
+  const paths = removeOnDelete ? [] : findDroppedPaths(previous, declared);
+  return { sentences: describeKeptFiles(paths, "unless a service reads them or another resource declares them") };
+}
 
 /** Deletes the files and folders that `before` declares and `after` does not. */
 async function removeUndeclaredFiles(
