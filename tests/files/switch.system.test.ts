@@ -102,6 +102,14 @@ for (const [fault, script, holdSeconds] of [
     assert.equal(log(), "activated new new\n");
   });
 
+test("a service that has not survived the hold fails the commit", (t) => {
+  const { shell, log, run } = staged(t);
+  const failure = { argv: ["reload"], code: 1, words: "It has exited." };
+  const hold = shell(`read -r _; echo; read -r _; echo '${JSON.stringify(failure)}'`);
+  assert.deepEqual(JSON.parse(run("commit", { hold }).stdout), { failed: [failure] });
+  assert.equal(log(), "");
+});
+
 test("no file is replaced if a staged one is missing, and the rollback leaves no backup", (t) => {
   const { folder, log, run } = staged(t);
   rmSync(join(folder, ".b.lab.new"));

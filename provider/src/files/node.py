@@ -477,13 +477,13 @@ def switch(moves, activate):
             # Only then: after a SIGTERM, the hold must last until the second process has moved the other files.
             end_hold(hold)
             raise
-        end_hold(hold)
+        failure = end_hold(hold)
         for path, folder, source in moves:
             # A rename leaves both names if they belong to one file.
             remove(source or beside(path, "none"), folder)
         for folder in set(folder for _, folder, _ in moves):
             os.fsync(folder)
-        return activate()
+        return {"failed": [json.loads(failure.decode())]} if failure.strip() else activate()
 
     ours, theirs = socket.socketpair()
     if os.fork() == 0:
@@ -525,8 +525,7 @@ def begin_hold(moves):
 
 
 def end_hold(hold):
-    if hold:
-        tell_hold(hold, "")
+    return tell_hold(hold, "") if hold else b""
 
 
 def tell_hold(hold, line):
@@ -535,12 +534,12 @@ def tell_hold(hold, line):
     try:
         channel.sendall(line.encode() + b"\n")
         if select.select([channel], [], [], request["holdSeconds"] * request.get("timeoutFactor", 1))[0]:
-            channel.recv(100)
-        else:
-            os.killpg(process.pid, signal.SIGKILL)
+            return channel.recv(most_words)
+        os.killpg(process.pid, signal.SIGKILL)
     except OSError:
         # It has ended.
         pass
+    return b""
 
 
 def activated():

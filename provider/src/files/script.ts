@@ -103,6 +103,7 @@ export interface ActivateRequest {
   /**
    * A command that holds the service while the files are replaced. It gets a line of JSON that has, by path, the file
    * that will take its place, or null. It prints a line once it holds the service, and ends after the next line of input.
+   * If the service has not survived the new files, it prints a `FailedCommand` as JSON before it ends.
    */
   readonly hold?: readonly string[] | undefined;
 }

@@ -6,6 +6,7 @@ import { programOf } from "../python/program";
 import { postfixFilePaths } from "./desiredFiles";
 import { drainUnit, postfixConfigFolder } from "./instance";
 import { builtTableExtensions } from "./maps";
+import { exitedMessage } from "./reload";
 
 const isKeyOrCertificate = ({ content }: DesiredFile): boolean => /^-----BEGIN [A-Z0-9 ]+-----\r?$/m.test(content);
 
@@ -28,5 +29,5 @@ export function holdCommand(
       !isKeyOrCertificate(file),
   );
   if (changed.length < 2 && !paths.includes(main) && !paths.includes(master)) return undefined;
-  return pythonCommand("-c", programOf("rollout.hold", scale), folder, `${drainUnit(instance)}.service`);
+  return pythonCommand("-c", programOf("rollout.hold", scale), folder, `${drainUnit(instance)}.service`, exitedMessage);
 }

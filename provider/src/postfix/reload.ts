@@ -4,10 +4,13 @@ import { ownWords } from "../model/files";
 import { postfixConfigFolder } from "./instance";
 import { endRemovedServicesCommand } from "./removedServices";
 
+export const exitedMessage =
+  'Postfix exited afterwards: run "journalctl -t postfix/master" on that node to see the cause, such as an unknown service in master.cf.';
+
 /** A script fragment that fails if Postfix is no longer running one second later. */
 const assertRunningScript = `sleep 1
 /usr/sbin/postfix -c "$1" status >/dev/null 2>&1 && exit
-echo '${ownWords}Postfix exited afterwards: run "journalctl -t postfix/master" on that node to see the cause, such as an unknown service in master.cf.'
+echo '${ownWords}${exitedMessage}'
 exit 1`;
 
 /**

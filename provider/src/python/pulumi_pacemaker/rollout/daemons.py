@@ -41,3 +41,14 @@ def await_rest(processes: List[Process], seconds: float) -> bool:
         return is_unchanged and not {"R", "D"} & set(now)
 
     return wait_until(are_at_rest, seconds)
+
+
+def survives_reload(master: Process, old: List[Process], seconds: float) -> bool:
+    """A reload ends with the start of a new qmgr. A master that fails in it exits a second later."""
+
+    def is_alive() -> bool:
+        return status_field(master, "State") not in ("", "Z")
+
+    known = {one.pid for one in old}
+    wait_until(lambda: not is_alive() or any(one.pid not in known for one in children_of(master)), seconds)
+    return is_alive()

@@ -22,7 +22,7 @@ from pulumi_pacemaker.postfix.master import master_of
 from pulumi_pacemaker.postfix.reload import end_removed_services
 from pulumi_pacemaker.rollout import sessions
 from pulumi_pacemaker.rollout.changes import Replacements, mixes_in_sessions, needs_new_main, read_both
-from pulumi_pacemaker.rollout.daemons import await_rest, children_of, has_pending, have_started
+from pulumi_pacemaker.rollout.daemons import await_rest, children_of, has_pending, have_started, survives_reload
 from pulumi_pacemaker.rollout.leases import Lease, wait_until, waits_for_lease
 
 ATTEMPTS = 5
@@ -52,9 +52,8 @@ def hold_master(folder: str, master: Process) -> Lease:
     return lease
 
 
-def release_master(folder: str, master: Process, leases: List[Lease], ports: List[int]) -> None:
+def release_master(folder: str, master: Process, old: List[Process], leases: List[Lease], ports: List[int]) -> None:
     """Completes the reload. New daemons wait for main.cf until the idle old ones, which could serve them, are gone."""
-    old = children_of(master)
     main = Lease(f"{folder}/main.cf")
     # After this harmless signal, the master repeats its open, which now finds the new master.cf.
     os.kill(master.pid, signal.SIGCHLD)
@@ -89,12 +88,13 @@ def stop_drain(unit: str) -> None:
             succeeds("systemctl", "stop", unit)
 
 
-def hold(folder: str, replacements: Replacements) -> None:
+def hold(folder: str, replacements: Replacements) -> bool:
+    """Returns False if the master has exited over the new files."""
     old, new = read_both(folder, replacements)
     master = master_of(old.settings["queue_directory"])
     if not master or needs_new_main(old, new):
         let_replace()
-        return
+        return True
     main = replacements.get(f"{folder}/main.cf")
     if main:
         # Each new daemon would wait until main.cf is more than a second old.
@@ -109,21 +109,23 @@ def hold(folder: str, replacements: Replacements) -> None:
         leases = [Lease(services)] if services else []
         leases.append(hold_master(folder, master))
         let_replace()
-        release_master(folder, master, leases, ports)
+        daemons = children_of(master)
+        release_master(folder, master, daemons, leases, ports)
     if {one[:2] for one in old.services} - {one[:2] for one in new.services}:
         end_removed_services(folder)
+    return survives_reload(master, daemons, MASTER_SECONDS)
 
 
 def main() -> None:
-    folder, drain = sys.argv[1:]
+    folder, drain, exit_message = sys.argv[1:]
     replacements = json.loads(sys.stdin.readline())
     stop_drain(drain)
     try:
         # This also fails for a main.cf on which the master would exit in a reload.
-        if succeeds("/usr/sbin/postfix", "-c", folder, "status"):
-            hold(folder, replacements)
-        else:
+        if not succeeds("/usr/sbin/postfix", "-c", folder, "status"):
             let_replace()
+        elif not hold(folder, replacements):
+            print(json.dumps({"argv": ["postfix", "reload"], "code": 1, "words": exit_message}))
         # Another drain may have copied the old main.cf meanwhile.
         stop_drain(drain)
     except Exception:
