@@ -62,7 +62,7 @@ def release_master(folder: str, master: Process, old: List[Process], leases: Lis
         lease.release()
     await_rest([master, *old], REST_SECONDS)
     if ports:
-        sessions.end_sessions(old, ports)
+        sessions.OldSessions(old, ports).end()
     main.release()
 
 

@@ -1,74 +1,40 @@
-"""Ends the sessions of the smtpd processes that keep the old configuration.
+"""Ends the sessions of the smtpd processes that keep the old configuration, with nft and with "ss --kill".
 
-No process is killed: the master would take that for a failed start, and close the service for a minute. smtpd instead
-reads the end of its input, after it has sent the reply that it owes.
+No process is killed: the master would take that for a failed start, and close the service for a minute.
 """
 
 import contextlib
-import ctypes
 import os
-import select
-import socket
-import struct
+import re
 import subprocess
 import time
-from typing import Iterator, List, NamedTuple, Set, Tuple
+from typing import Iterator, List, Set
 
 from pulumi_pacemaker.base.owners import Process, output_of, sockets_on
 from pulumi_pacemaker.pacemaker import background
 from pulumi_pacemaker.rollout.daemons import await_rest, children_of
-from pulumi_pacemaker.rollout.leases import POLL_SECONDS
-from pulumi_pacemaker.tasks import rules, sockets
+from pulumi_pacemaker.rollout.table import session_table
+from pulumi_pacemaker.tasks import resets, rules, sockets
+from pulumi_pacemaker.tasks.sockets import Client, Connection
 
-PIDFD_OPEN, PIDFD_GETFD = 434, 438
 # How long the open sessions may take to end by themselves.
 PAUSE_SECONDS = 2
 REST_SECONDS = 0.2
+RENEWAL_SECONDS = 1
 # How long a client may go on with the message that it is sending.
 MESSAGE_SECONDS = 3600
+# The node may lack nft.
+TOOL_ERRORS = (OSError, subprocess.SubprocessError)
 
 
-class Session(NamedTuple):
-    smtpd: Process
-    connection: socket.socket
-
-
-def sockets_of(process: Process) -> List[socket.socket]:
-    """Duplicates of its sockets. There are none if the kernel is older than 5.6, or forbids this."""
-    syscall = ctypes.CDLL(None).syscall
-    handle = syscall(PIDFD_OPEN, process.pid, 0)
-    if handle < 0:
-        return []
-    found = []
-    with contextlib.suppress(OSError):
-        for name in os.listdir(f"/proc/{process.pid}/fd"):
-            descriptor = syscall(PIDFD_GETFD, handle, int(name), 0)
-            if descriptor >= 0 and os.readlink(f"/proc/self/fd/{descriptor}").startswith("socket:"):
-                found.append(socket.socket(fileno=descriptor))
-            elif descriptor >= 0:
-                os.close(descriptor)
-    os.close(handle)
-    return found
-
-
-def sessions_of(daemons: List[Process], ports: List[int]) -> List[Session]:
-    sessions = []
-    for smtpd in (one for one in daemons if one.name == "smtpd"):
-        for one in sockets_of(smtpd):
-            with contextlib.suppress(OSError):
-                address = one.getsockname()
-                if isinstance(address, tuple) and address[1] in ports and one.getpeername():
-                    sessions.append(Session(smtpd, one))
-                    continue
-            one.close()
-    return sessions
-
-
-def has_sessions(master: Process, ports: List[int]) -> bool:
-    sessions = sessions_of(children_of(master), ports)
-    for one in sessions:
-        one.connection.close()
-    return bool(sessions)
+def sessions_of(daemons: List[Process], ports: List[int]) -> List[Connection]:
+    output = "\n".join(
+        output_of("ss", "-Htnpi", "state", "established", "state", "syn-recv", sockets.port_filter(ports))
+    )
+    # The figures of a socket are on a second line, which is indented.
+    found = [sockets.parse_connection(one) for one in re.split(r"\n(?=\S)", output) if one.strip()]
+    pids = {one.pid for one in daemons if one.name == "smtpd"}
+    return [one for one in found if one.pid in pids]
 
 
 def addresses_of(master: Process, ports: List[int]) -> Set[str]:
@@ -79,86 +45,76 @@ def addresses_of(master: Process, ports: List[int]) -> Set[str]:
 
 @contextlib.contextmanager
 def paused(master: Process, ports: List[int]) -> Iterator[None]:
-    """Makes new clients wait if the node has nft, and gives the open sessions time to end. The pause has a lease."""
-    table = f"pulumi-pacemaker-rollout-{min(ports)}"
-    with contextlib.suppress(OSError, subprocess.SubprocessError):
+    """Makes new clients wait, and gives the open sessions time to end. The pause has a lease."""
+    table = f"pulumi-pacemaker-rollout-{master.pid}-pause"
+    with contextlib.suppress(*TOOL_ERRORS):
         rules.replace(table, rules.pause_table(addresses_of(master, ports), ports))
     try:
         deadline = time.monotonic() + PAUSE_SECONDS
-        while has_sessions(master, ports) and time.monotonic() < deadline:
-            time.sleep(0.02)
+        while sessions_of(children_of(master), ports) and time.monotonic() < deadline:
+            time.sleep(0.05)
         yield
     finally:
-        with contextlib.suppress(OSError, subprocess.SubprocessError):
+        with contextlib.suppress(*TOOL_ERRORS):
             rules.replace(table)
 
 
-class Traffic(NamedTuple):
-    """The milliseconds since data has last passed, and the number of segments with data that smtpd has sent."""
-
-    since_sent: int
-    since_received: int
-    segments_sent: int
+def waiting_for_daemons() -> Set[int]:
+    """The processes with a Unix connection that is open, and that nobody has accepted yet."""
+    return {int(pid) for pid in re.findall(r"\* 0 +users:\S*?pid=(\d+),.*<->", "\n".join(output_of("ss", "-Hxnpe")))}
 
 
-def traffic_of(connection: socket.socket) -> Traffic:
-    info = connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 160)
-    return Traffic(*struct.unpack("44xI4xI100xI", info))
+def has_last_word(one: Connection) -> bool:
+    """Whether the client is sending its text, or waits for a reply."""
+    return one.seconds_since_received < one.seconds_since_sent
 
 
-def shut(connection: socket.socket, how: int) -> None:
-    with contextlib.suppress(OSError):
-        connection.shutdown(how)
+class OldSessions:
+    def __init__(self, daemons: List[Process], ports: List[int]) -> None:
+        self.daemons = daemons
+        self.ports = ports
+        self.table = f"pulumi-pacemaker-rollout-{os.getpid()}-sessions"
+        self.open = sessions_of(daemons, ports)
+        # The clients that may go on until their next reply, each with the number of segments that it has got.
+        self.sending = {one.client: one.segments_sent for one in self.open if has_last_word(one)}
+        # The reply that these wait for would depend on a new daemon.
+        self.broken: Set[Client] = set()
 
+    def end(self) -> None:
+        """No daemon of the new configuration may be at work yet. A process stays until the sessions are gone."""
+        if not self.open:
+            return
+        self.renew_table()
+        await_rest([one for one in self.daemons if one.name == "smtpd"], REST_SECONDS)
+        waiting = waiting_for_daemons()
+        self.broken = {one.client for one in self.open if one.pid in waiting}
+        self.step()
+        background.spawn(lambda: None, self.keep_up)
 
-def is_closed(connection: socket.socket) -> bool:
-    poll = select.poll()
-    poll.register(connection, select.POLLHUP)
-    return bool(poll.poll(0))
+    def renew_table(self) -> None:
+        finished = {one.client for one in self.open} - set(self.sending)
+        with contextlib.suppress(*TOOL_ERRORS):
+            rules.renew(self.table, session_table(self.ports, set(self.sending), finished, self.broken))
 
+    def step(self) -> None:
+        self.open = sessions_of(self.daemons, self.ports)
+        self.sending = {
+            one.client: one.segments_sent for one in self.open if self.sending.get(one.client) == one.segments_sent
+        }
+        self.broken &= {one.client for one in self.open}
+        self.renew_table()
+        broken = [one for one in self.open if one.client in self.broken]
+        idle = [one for one in self.open if not has_last_word(one) and one.silent_seconds >= RENEWAL_SECONDS]
+        with contextlib.suppress(*TOOL_ERRORS):
+            resets.destroy(broken + idle)
+            for one in broken:
+                resets.provoke(one)
 
-def waits_for_daemon(smtpd: Process, unaccepted: Set[int]) -> bool:
-    with contextlib.ExitStack() as stack:
-        own = [stack.enter_context(one) for one in sockets_of(smtpd)]
-        return any(os.fstat(one.fileno()).st_ino in unaccepted and not is_closed(one) for one in own)
-
-
-def end_sessions(daemons: List[Process], ports: List[int]) -> None:
-    """No daemon of the new configuration may be at work yet. A message that is on its way in may be completed."""
-    sessions, sending = sessions_of(daemons, ports), []
-    for session in sessions:
-        traffic = traffic_of(session.connection)
-        if traffic.since_received < traffic.since_sent:
-            sending.append((session, traffic.segments_sent))
-        else:
-            shut(session.connection, socket.SHUT_RD)
-    await_rest([one.smtpd for one in sessions], REST_SECONDS)
-    rows = [line.split() for line in output_of("ss", "-Hxn")]
-    unaccepted = {int(row[-3]) for row in rows if row[0] == "u_str" and row[-1] == "0"}
-    for session in sessions:
-        # Its next reply would depend on the answer of a new daemon.
-        if waits_for_daemon(session.smtpd, unaccepted):
-            shut(session.connection, socket.SHUT_RDWR)
-        if not any(session is one for one, _ in sending):
-            session.connection.close()
-    if sending:
-        end_after_reply(sending)
-
-
-def end_after_reply(sending: List[Tuple[Session, int]]) -> None:
-    """Leaves a process that ends each session as soon as smtpd has sent more than that number of segments."""
-
-    def watch() -> None:
+    def keep_up(self) -> None:
         deadline = time.monotonic() + MESSAGE_SECONDS
-        while sending:
-            for session, segments in list(sending):
-                has_replied = traffic_of(session.connection).segments_sent != segments
-                if has_replied or not os.path.exists(f"/proc/{session.smtpd.pid}") or time.monotonic() >= deadline:
-                    shut(session.connection, socket.SHUT_RD)
-                    session.connection.close()
-                    sending.remove((session, segments))
-            time.sleep(POLL_SECONDS)
-
-    background.spawn(lambda: None, watch)
-    for session, _ in sending:
-        session.connection.close()
+        try:
+            while self.open and time.monotonic() < deadline:
+                time.sleep(RENEWAL_SECONDS)
+                self.step()
+        finally:
+            rules.replace(self.table)
