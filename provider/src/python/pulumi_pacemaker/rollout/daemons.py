@@ -30,13 +30,17 @@ def has_pending(process: Process, number: signal.Signals) -> bool:
     return bool(int(status_field(process, "ShdPnd") or "0", 16) >> number - 1 & 1)
 
 
+def progress_of(pid: int) -> List[str]:
+    """The state of a process, and how often it has begun to sleep."""
+    return re.findall(r"(?m)^(?:State|voluntary_ctxt_switches):\s*(\w+)", read_text(f"/proc/{pid}/status"))
+
+
 def await_rest(processes: List[Process], seconds: float) -> bool:
     """Waits for a moment at which none of them runs. After a reload, each has then ended, or waits for a client."""
     earlier: List[str] = []
 
     def are_at_rest() -> bool:
-        texts = [read_text(f"/proc/{one.pid}/status") for one in processes]
-        now = re.findall(r"(?m)^(?:State|voluntary_ctxt_switches):\s*(\w+)", "".join(texts))
+        now = [word for one in processes for word in progress_of(one.pid)]
         is_unchanged, earlier[:] = now == earlier, now
         return is_unchanged and not {"R", "D"} & set(now)
 

@@ -12,7 +12,7 @@ import subprocess
 import sys
 import syslog
 import time
-from typing import List
+from typing import Iterator, List
 
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.base.log import log_exception
@@ -52,7 +52,8 @@ def hold_master(folder: str, master: Process) -> Lease:
     return lease
 
 
-def release_master(folder: str, master: Process, old: List[Process], leases: List[Lease], ports: List[int]) -> None:
+@contextlib.contextmanager
+def master_released(folder: str, master: Process, old: List[Process], leases: List[Lease]) -> Iterator[None]:
     """Completes the reload. New daemons wait for main.cf until the idle old ones, which could serve them, are gone."""
     main = Lease(f"{folder}/main.cf")
     # After this harmless signal, the master repeats its open, which now finds the new master.cf.
@@ -61,8 +62,7 @@ def release_master(folder: str, master: Process, old: List[Process], leases: Lis
     for lease in leases:
         lease.release()
     await_rest([master, *old], REST_SECONDS)
-    if ports:
-        sessions.OldSessions(old, ports).end()
+    yield
     main.release()
 
 
@@ -110,7 +110,10 @@ def hold(folder: str, replacements: Replacements) -> bool:
         leases.append(hold_master(folder, master))
         let_replace()
         daemons = children_of(master)
-        release_master(folder, master, daemons, leases, ports)
+        with master_released(folder, master, daemons, leases):
+            if ports:
+                filters = {one.settings.get("smtpd_proxy_filter", "") for one in old.services} - {""}
+                sessions.OldSessions(daemons, ports).end(filters)
     if {one[:2] for one in old.services} - {one[:2] for one in new.services}:
         end_removed_services(folder)
     return survives_reload(master, daemons, MASTER_SECONDS)

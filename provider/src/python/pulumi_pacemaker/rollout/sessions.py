@@ -12,9 +12,9 @@ from typing import Iterator, List, Set
 
 from pulumi_pacemaker.base.owners import Process, output_of, sockets_on
 from pulumi_pacemaker.pacemaker import background
-from pulumi_pacemaker.rollout.daemons import await_rest, children_of
+from pulumi_pacemaker.rollout.daemons import await_rest, children_of, progress_of
 from pulumi_pacemaker.rollout.table import session_table
-from pulumi_pacemaker.tasks import resets, rules, sockets
+from pulumi_pacemaker.tasks import resets, rules, smtpd, sockets
 from pulumi_pacemaker.tasks.sockets import Client, Connection
 
 # How long the open sessions may take to end by themselves.
@@ -59,9 +59,24 @@ def paused(master: Process, ports: List[int]) -> Iterator[None]:
             rules.replace(table)
 
 
-def waiting_for_daemons() -> Set[int]:
-    """The processes with a Unix connection that is open, and that nobody has accepted yet."""
-    return {int(pid) for pid in re.findall(r"\* 0 +users:\S*?pid=(\d+),.*<->", "\n".join(output_of("ss", "-Hxnpe")))}
+def awaits_text_or_queue(one: Connection, links: Set[str]) -> bool:
+    """Whether smtpd waits for its client, or for the cleanup or the proxy filter that has its message."""
+    descriptors = [one.descriptor]
+    with contextlib.suppress(OSError):
+        folder = f"/proc/{one.pid}/fd"
+        descriptors += [int(name) for name in os.listdir(folder) if os.readlink(f"{folder}/{name}") in links]
+    return any(smtpd.is_waiting(one._replace(descriptor=number, unread=0)) for number in descriptors)
+
+
+def stuck_in_command(sessions: List[Connection], filters: Set[str]) -> Set[Client]:
+    """The clients whose smtpd sleeps on something else, such as a new daemon or the pause before it asks one again."""
+    before = [progress_of(one.pid) for one in sessions]
+    links = smtpd.transaction_links(filters)
+    return {
+        one.client
+        for one, progress in zip(sessions, before)
+        if not awaits_text_or_queue(one, links) and "S" in progress and progress == progress_of(one.pid)
+    }
 
 
 def has_last_word(one: Connection) -> bool:
@@ -77,17 +92,16 @@ class OldSessions:
         self.open = sessions_of(daemons, ports)
         # The clients that may go on until their next reply, each with the number of segments that it has got.
         self.sending = {one.client: one.segments_sent for one in self.open if has_last_word(one)}
-        # The reply that these wait for would depend on a new daemon.
+        # The reply that these wait for may depend on a new daemon.
         self.broken: Set[Client] = set()
 
-    def end(self) -> None:
+    def end(self, filters: Set[str]) -> None:
         """No daemon of the new configuration may be at work yet. A process stays until the sessions are gone."""
         if not self.open:
             return
         self.renew_table()
         await_rest([one for one in self.daemons if one.name == "smtpd"], REST_SECONDS)
-        waiting = waiting_for_daemons()
-        self.broken = {one.client for one in self.open if one.pid in waiting}
+        self.broken = stuck_in_command(self.open, filters)
         self.step()
         background.spawn(lambda: None, self.keep_up)
 
