@@ -48,6 +48,15 @@ test("clients that wait or are turned away are a warning, and a mere remark is n
   assert.match(await checked(false), /^0 /);
 });
 
+test("a busy milter is a warning", async () => {
+  const text = "the milter inet:127.0.0.1:8891 is busy: all its workers have a session";
+  const defect = { part: "milter", name: "", problem: "busy", refuses: false, warns: true, text, unit: null } as const;
+  assert.equal(
+    await check({ intake: { outcome: "answered", port: 25, defects: [defect] } }),
+    `1 PACEMAKER WARNING - on node-02, ${text}, and new clients of mail_service wait\n`,
+  );
+});
+
 test("what is not served or is missing is critical", async () => {
   for (const [given, expected] of [
     [

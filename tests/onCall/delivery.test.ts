@@ -90,6 +90,13 @@ test("a full active queue gets its limit named, and no advice to restart", async
   );
 });
 
+test("mail that waits for a busy filter is a warning, and gets no advice to restart", async () => {
+  assert.match(
+    await line(remarksOf({ runs: true }, { queue: { waiting, stall: { ...waiting, cause: "busy" } } })),
+    /^WARNING - mail does not leave node-01: a busy filter .* 5 messages .*Wait for it, or give it more workers$/,
+  );
+});
+
 test("a running Postfix with deferred mail is a warning only if it stalls", async () => {
   assert.deepEqual(remarksOf({ runs: true }, { queue: { waiting, stall: null } }), []);
   assert.match(

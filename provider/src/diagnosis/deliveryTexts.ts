@@ -77,6 +77,8 @@ export function diagnoseFinding(cib: Cib, place: Place, { cause, messages, secon
       return stalls(
         `the active queue is full, which has held up ${mail}. Wait for the backlog, or change these limits`,
       );
+    case "busy":
+      return stalls(`a busy filter or mail store has held up ${mail}. Wait for it, or give it more workers`);
     case "qmgr":
     case "pickup":
       if (isPassive(queue)) return waits("", "Deliver it");

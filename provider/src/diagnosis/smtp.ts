@@ -216,7 +216,8 @@ export function describeSmtpWarnings(probe: SmtpProbe): string[] {
 function describeTolerated({ service, node }: SmtpProbe, { name, problem, text, warns }: IntakeDefect): Diagnostic {
   const harmless =
     problem === "untested" ? ": that needs root" : `, but that does not keep ${service} from taking mail`;
-  const consequence = warns ? `, so ${service} turns some clients away` : harmless;
+  const harm = problem === "busy" ? `, and new clients of ${service} wait` : `, so ${service} turns some clients away`;
+  const consequence = warns ? harm : harmless;
   return {
     code: "smtp-remark",
     subject: service,

@@ -11,11 +11,12 @@ export interface Stall {
   /**
    * - `qmgr`, `pickup`: that daemon does not take the messages from its queue.
    * - `hop`: a transport, a filter, a mail store or a relay takes no message.
+   * - `busy`: a filter, or a server on the node, takes no further message while it is at work for a session.
    * - `everywhere`: much mail has been deferred, and none has been delivered since.
    * - `limit`: the active queue is full. The reason has the settings that limit it.
    * - `bounces`: the relay refuses everything. These messages have left the queue.
    */
-  readonly cause: "qmgr" | "pickup" | "hop" | "everywhere" | "limit" | "bounces";
+  readonly cause: "qmgr" | "pickup" | "hop" | "busy" | "everywhere" | "limit" | "bounces";
   readonly messages: number;
   /** How long the oldest of them has waited. */
   readonly seconds: number;

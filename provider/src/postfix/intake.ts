@@ -41,6 +41,10 @@ export interface IntakeDefect {
     | "read-only"
     | "unwritable"
     | "hung"
+    /** A milter, policy server or proxy filter has no free worker. */
+    | "busy"
+    /** A proxy filter takes connections, and has not greeted in time. */
+    | "ungreeted"
     | "down"
     | "closed"
     | "denied"
@@ -56,7 +60,7 @@ export interface IntakeDefect {
     | "untested";
   /** False if Postfix has not refused mail for it, or if the part could not be tested. */
   readonly refuses: boolean;
-  /** True if some clients are turned away for it, although the service as a whole has not failed. */
+  /** True if some clients wait or are turned away for it, although the service as a whole has not failed. */
   readonly warns?: boolean;
   /** The node words the defect, because the health check logs it too. */
   readonly text: string;

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import type { Lab } from "../../../lab";
 import { blockRelay, unblockRelay } from "../../../harness/delivery/events";
 import { deliveryInputs, recipient } from "../../../harness/delivery/stack";
+import { idleAfterRcpt, installOneWorker, removeOneWorker, scanFlag } from "../../../harness/intake/oneWorker";
 import { awaitIdle, makeSticky, restore } from "../../../harness/intake/stack";
 import { missingAfter, startRelay } from "../../../harness/mail/relay";
 import { eventually, failedWith, makeProject, oneSuite, onEveryNode, succeeded } from "../../../harness/cluster";
@@ -126,6 +127,42 @@ test(`mail that does not leave (${suite})`, async (t) => {
     assert.ok(!(await operations.words()).includes("stop smtp_service node-01"), "Postfix was restarted for its qmgr");
     await restore(lab, "hot");
     await onEveryNode(lab, "postsuper -d ALL");
+  });
+
+  await t.test("filters whose only worker is taken are busy, and are neither restarted nor left", async (t) => {
+    await onEveryNode(
+      lab,
+      `${installOneWorker("scanner", "filter", 10024)}; ${installOneWorker("proxy", "filter", 10026)}`,
+    );
+    const filters = { content_filter: "smtp:[127.0.0.1]:10024", smtpd_proxy_filter: "127.0.0.1:10026" };
+    await up(stack("hot", { requires: ["dovecot", "scanner", "proxy"] }, filters));
+    t.after(async () => {
+      await onEveryNode(lab, "systemctl stop 'idle-clien[t].service'");
+      await up(stack("hot", {}, { content_filter: null, smtpd_proxy_filter: null }));
+      await onEveryNode(lab, removeOneWorker("scanner", "proxy"));
+    });
+    await restore(lab, "hot");
+    const node = await addressNode(lab);
+    const operations = await Operations.watch(lab);
+    const stops = async () => (await operations.words()).filter((words) => words.startsWith("stop "));
+
+    await sh(lab, node, `touch ${scanFlag}; ${idleAfterRcpt(lab.floatingAddress, recipient)}`);
+    await handIn(lab, node, "slow@dest.test");
+    // The scan is reported only after the check has asked whether the scanner hangs.
+    await awaitRemarks(
+      lab,
+      /the proxy filter proxy\.service \(127\.0\.0\.1:10026\) is busy/,
+      new RegExp(`mail does not leave ${node}: a busy filter .* 1 message .*127\\.0\\.0\\.1 port 10024`),
+    );
+    assert.match(await checkLine(lab), /^1 PACEMAKER WARNING - .*busy/);
+    await sh(lab, node, `rm ${scanFlag}`);
+    await eventually("the end of the scan", () => sh(lab, node, "journalctl -qb | grep 'slow@.*sent (250 scanned'"));
+    assert.deepEqual([await stops(), await addressNode(lab)], [[], node]);
+
+    // The idle client still has its session.
+    await sh(lab, node, "systemctl kill --signal=STOP proxy");
+    await eventually("a restart", async () => (await stops()).includes(`stop smtp_proxy ${node}`) || undefined, 180);
+    await restore(lab, "hot");
   });
 
   await t.test("mail on a node in standby is left alone and reported, and mail on hold is not", async () => {

@@ -9,6 +9,7 @@ import { useNameServer } from "../../../harness/intake/configure";
 import { databaseTable, installDatabase } from "../../../harness/intake/databases";
 import { addClientAddresses, sharedMachines } from "../../../harness/intake/network";
 import { queue, writeFile } from "../../../harness/intake/nodes";
+import { idleAfterRcpt, installOneWorker } from "../../../harness/intake/oneWorker";
 import {
   endpointOf,
   installSmallServers,
@@ -403,6 +404,41 @@ print(json.dumps(dict(problem=found and found.text, isShared=is_shared, findings
     await shell(`systemd-run --collect --unit=idle --service-type=forking bash -c '${hold}'`);
     t.after(() => shell("systemctl stop idle"));
     assert.deepEqual([await verdict(), (await check()).problem], ["busy", null]);
+  });
+
+  for (const [kind, part, main] of [
+    ["filter", "proxy filter", { smtpd_proxy_filter: "127.0.0.1:10030" }],
+    ["filter", "proxy filter", { smtpd_proxy_filter: "127.0.0.1:10030", smtpd_proxy_timeout: "1s" }],
+    ["milter", "milter", { smtpd_milters: "inet:127.0.0.1:10030" }],
+    ["policy", "policy server", { smtpd_client_restrictions: "check_policy_service inet:127.0.0.1:10030" }],
+  ] as const)
+    test(`an idle client makes one worker busy, and hides no hang, with ${Object.keys(main).join()}`, async (t) => {
+      await shell(`${installOneWorker("one-worker", kind, 10030)}; systemctl start one-worker`);
+      t.after(() => shell("systemctl stop 'idle-clien[t].service' one-worker"));
+      await configure(main);
+      assert.deepEqual([await verdict(), (await check()).problem], ["answered", null]);
+      await shell(idleAfterRcpt(lab.nodes[0]!.address, "root@localhost"));
+      assert.deepEqual([await verdict({}, 0.3), (await check()).problem], [`answered, (${part} busy)`, null]);
+      await shell("systemctl kill --signal=STOP one-worker");
+      assert.equal(await verdict({}, 0.3), `refusing, ${part} hung`);
+    });
+
+  test("a milter's only worker may be taken by the test's own slow dialogue, and a frozen one is hung", async (t) => {
+    await shell(`${installOneWorker("one-worker", "milter", 10030)}; systemctl start one-worker`);
+    t.after(() => shell("systemctl thaw one-worker; systemctl stop 'idle-clien[t].service' one-worker"));
+    await configure({ smtpd_milters: "inet:127.0.0.1:10030", smtpd_sender_restrictions: "sleep 4" });
+    assert.equal((await check()).problem, null);
+    await shell(`${idleAfterRcpt(lab.nodes[0]!.address, "root@localhost")}; systemctl freeze one-worker`);
+    assert.equal(await verdict({}, 0.3), "refusing, milter hung");
+  });
+
+  test("a busy milter does not hide a cleanup daemon that cannot start", async (t) => {
+    await shell(`${installOneWorker("one-worker", "milter", 10030)}; systemctl start one-worker`);
+    t.after(() => shell("systemctl stop idle one-worker"));
+    await configure({ smtpd_milters: "inet:127.0.0.1:10030" }, "postconf -P cleanup/unix/ipc_timeout=oops");
+    const hold = "exec 3<>/dev/tcp/127.0.0.1/25; read -r _ <&3; cat <&3 &";
+    await shell(`systemd-run --collect --unit=idle --service-type=forking bash -c '${hold}'`);
+    assert.equal(await verdict({}, 0.2), "refusing, Postfix configuration, (milter busy)");
   });
 
   test("a login without saslauthd is a fault of the server", async () => {

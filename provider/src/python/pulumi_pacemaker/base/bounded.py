@@ -27,9 +27,13 @@ class Step:
                 os._exit(0)
         os.close(writer)
 
+    def ends_by(self, moment: float) -> bool:
+        """Waits for the end of the work, at most until the moment."""
+        return bool(select.select([self.reader], [], [], max(0.0, moment - time.monotonic()))[0])
+
     def result(self) -> Any:
         try:
-            if select.select([self.reader], [], [], max(0.0, self.deadline - time.monotonic()))[0]:
+            if self.ends_by(self.deadline):
                 text = os.read(self.reader, 65536)
                 was_killed = os.WIFSIGNALED(os.waitpid(self.child, 0)[1])
                 return json.loads(text.decode()) if text else HUNG if was_killed else UNTESTED

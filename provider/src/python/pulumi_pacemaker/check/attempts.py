@@ -5,12 +5,14 @@ import syslog
 import time
 from typing import List
 
+from pulumi_pacemaker.base.bounded import HUNG
 from pulumi_pacemaker.check import comparison, recovery
 from pulumi_pacemaker.check.notes import Notes
 from pulumi_pacemaker.check.probe import Problem, probe
 from pulumi_pacemaker.check.step import Stepper
 from pulumi_pacemaker.decision.evidence import Evidence, State
 from pulumi_pacemaker.decision.facts import Attempt, Fault, Role
+from pulumi_pacemaker.intake.parts import PARTS_WITH_WORKERS
 from pulumi_pacemaker.intake.ports import is_open
 from pulumi_pacemaker.intake.visit import Request
 from pulumi_pacemaker.pacemaker import companions
@@ -99,10 +101,13 @@ class Attempts:
     def may_be_shared(self, problem: Problem) -> bool:
         """A service that moves with Postfix is started anew, and a dialogue that passes elsewhere is proof enough.
 
-        It is no proof for a table, of which a running daemon may still have an earlier version.
+        It is no proof for a table, of which a running daemon may still have an earlier version. Nor is it for a silent
+        server elsewhere, whose workers the clients of the other node may have.
         """
         if self.resources_of([one.unit for one in problem.shareable if one.unit]):
             return False
+        if any(one.part in PARTS_WITH_WORKERS and one.problem == HUNG and not one.unit for one in problem.shareable):
+            return True
         return any(one.part in ("table", "port") or not self.stepper.status.is_cloned for one in problem.shareable)
 
     def findings(self) -> str:

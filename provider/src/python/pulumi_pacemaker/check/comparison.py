@@ -11,10 +11,13 @@ import socket
 import time
 from typing import List
 
+from pulumi_pacemaker.base.bounded import HUNG
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.check.probe import plan_for
 from pulumi_pacemaker.intake.keys import key_files
+from pulumi_pacemaker.intake.load import BUSY
 from pulumi_pacemaker.intake.parts import Defect, Inspection
+from pulumi_pacemaker.intake.pings import UNGREETED
 from pulumi_pacemaker.intake.plan import Plan
 from pulumi_pacemaker.intake.visit import Request
 from pulumi_pacemaker.postfix.configuration import postconf
@@ -33,8 +36,10 @@ def digest(text: str) -> str:
 
 
 def digest_of_defect(defect: Defect) -> str:
+    # A server that several nodes share looks busy only to those whose clients have its workers.
+    problem = HUNG if defect.problem in (BUSY, UNGREETED) else defect.problem
     # Only a running Postfix has the resolv.conf of its chroot.
-    return digest(defect.part if defect.part == "resolver" else f"{defect.part} {defect.name} {defect.problem}")
+    return digest(defect.part if defect.part == "resolver" else f"{defect.part} {defect.name} {problem}")
 
 
 def digest_of_configuration(plan: Plan) -> str:

@@ -1,7 +1,7 @@
 """Restarts a hung qmgr or required service, which keeps mail from leaving a Postfix that accepts it.
 
 A restart needs two proofs: mail has waited for that part, and the part does not answer the check either. Both come
-from the queue and the part itself, and never from the log.
+from the queue and the part itself, and never from the log. A server that is busy with a session is left alone.
 """
 
 import os
@@ -14,6 +14,7 @@ from typing import Any, Dict, List, Optional
 from pulumi_pacemaker.base.bounded import HUNG, Step
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.owners import listeners_at, listeners_of_path, sockets_on, unit_of
+from pulumi_pacemaker.base.workers import sessions_at
 from pulumi_pacemaker.check import recovery
 from pulumi_pacemaker.check.notes import Notes
 from pulumi_pacemaker.delivery.hops import Hop
@@ -93,15 +94,9 @@ def restart_qmgr(survey: Survey, notes: Notes, seconds: float) -> None:
             os.kill(manager.pid, signal.SIGKILL)
 
 
-def path_of(hop: Hop, queue: str) -> str:
-    """The client may run in a chroot."""
-    inside = os.path.join(queue, hop.address.lstrip("/"))
-    return inside if os.path.exists(inside) else hop.address
-
-
 def unit_at(hop: Hop, queue: str) -> Optional[str]:
     if hop.is_socket_file():
-        listeners = listeners_of_path(path_of(hop, queue))
+        listeners = listeners_of_path(hop.path(queue))
     else:
         listeners = listeners_at(sockets_on(hop.port), [hop.address]) if hop.port else []
     return next(filter(None, (unit_of(one) for one in listeners if one.pid != 1)), None)
@@ -111,11 +106,15 @@ def hangs(hop: Hop, queue: str, seconds: float) -> bool:
     def await_greeting() -> None:
         if hop.is_socket_file():
             connection = socket.socket(socket.AF_UNIX)
-            connection.connect(path_of(hop, queue))
+            connection.connect(hop.path(queue))
         else:
             connection = socket.create_connection((hop.address, hop.port))
         with connection:
             connection.recv(4096)
             connection.sendall(b"QUIT\r\n")
 
-    return bool(Step(await_greeting, seconds).result() == HUNG)
+    step = Step(await_greeting, seconds)
+    # One look could fall between two sessions.
+    moments = (step.deadline - seconds / 2, step.deadline)
+    is_busy = any(not step.ends_by(one) and sessions_at(hop.place(queue), greets=True) for one in moments)
+    return step.result() == HUNG and not is_busy

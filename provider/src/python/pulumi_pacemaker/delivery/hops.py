@@ -6,6 +6,7 @@ import os
 import re
 from typing import List, NamedTuple, Optional, Tuple
 
+from pulumi_pacemaker.base.workers import Place
 from pulumi_pacemaker.postfix.configuration import Configuration, items
 from pulumi_pacemaker.postfix.needs import addresses_of
 
@@ -25,6 +26,14 @@ class Hop(NamedTuple):
 
     def is_socket_file(self) -> bool:
         return "/" in self.address
+
+    def path(self, queue: str) -> str:
+        """Where its socket file is. The client may run in a chroot."""
+        inside = os.path.join(queue, self.address.lstrip("/"))
+        return inside if os.path.exists(inside) else self.address
+
+    def place(self, queue: str) -> Place:
+        return self.path(queue) if self.is_socket_file() else ([self.address], self.port)
 
     def is_local(self) -> bool:
         try:

@@ -9,6 +9,7 @@ import re
 import time
 from typing import Dict, Iterator, List, NamedTuple, Optional
 
+from pulumi_pacemaker.base.workers import sessions_at
 from pulumi_pacemaker.delivery.attempts import Attempt, attempts_under_way, daemons_of
 from pulumi_pacemaker.delivery.hops import RELAYS, Hop, Routes, hop_in
 from pulumi_pacemaker.postfix import queued
@@ -175,7 +176,12 @@ class Survey:
             later = [one for one in failed if one.tried > passed]
             if passed <= self.limit and any(one.since <= self.limit for one in later):
                 if hop is None or self.routes.is_shared(hop):
-                    yield self.stall("hop", later)
+                    yield self.stall("busy" if hop and self.is_busy(hop) else "hop", later)
+
+    def is_busy(self, hop: Hop) -> bool:
+        """Whether it is a filter or a server on this node, and at work for a session."""
+        is_own = hop.is_local() or "content_filter" in self.routes.parameters_of(hop)
+        return is_own and bool(sessions_at(self.routes.with_port(hop).place(self.queue), greets=True))
 
     def at_local_agents(self, under_way: Dict[queued.Message, Attempt], deliveries: List[Delivery]) -> Iterator[Stall]:
         """A command or a mailbox blocks a transport. Without a connection, smtp waits for a destination's DNS."""

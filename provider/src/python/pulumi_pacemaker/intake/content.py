@@ -40,11 +40,15 @@ def content_services(service: Service) -> List[Service]:
     """The service with each of its last two lists of restrictions at DATA, and with none, which reaches cleanup."""
     lists = [service.settings.get(f"smtpd_{stage}_restrictions", "") for stage in ("data", "end_of_data")]
     prompt = [re.sub(r"(?<![^\s,])sleep[\s,]+\d+", "", one).strip(", ") for one in lists]
-    return [with_options(service, {**OPTIONS, "smtpd_data_restrictions": one}) for one in dict.fromkeys([*prompt, ""])]
+    return [content_service(service, one) for one in dict.fromkeys([*prompt, ""])]
+
+
+def content_service(service: Service, restrictions: str = "") -> Service:
+    return with_options(service, {**OPTIONS, "smtpd_data_restrictions": restrictions})
 
 
 class ContentDialogue(StandAloneDialogue):
-    """Its service must be one of `content_services`."""
+    """Its service must be a `content_service`."""
 
     def send_envelope(self) -> None:
         for command in ("MAIL FROM:<>", f"RCPT TO:<{recipients(self.service.settings)[0]}>", "DATA"):

@@ -3,15 +3,16 @@
 import re
 import socket
 import time
-from typing import List
+from typing import List, Optional
 
 from pulumi_pacemaker.base.findings import quotable
 from pulumi_pacemaker.base.limits import scaled
-from pulumi_pacemaker.intake.content import ContentDialogue, content_services
+from pulumi_pacemaker.intake.content import ContentDialogue, content_service, content_services
 from pulumi_pacemaker.intake.daemons import start_errors
+from pulumi_pacemaker.intake.load import BUSY
 from pulumi_pacemaker.intake.parts import Defect, Inspection, time_left
 from pulumi_pacemaker.intake.plan import Plan
-from pulumi_pacemaker.intake.replies import blamed
+from pulumi_pacemaker.intake.replies import blamed, named_in
 from pulumi_pacemaker.intake.silence import is_suspended, looks_stuck
 from pulumi_pacemaker.intake.standalone import (
     RATE_LIMITS,
@@ -32,6 +33,10 @@ DIALOGUE_SECONDS = scaled(30)
 
 def refusing(basis: str, defects: List[Defect]) -> Result:
     return {"outcome": "refusing", "basis": basis, "defects": defects}
+
+
+def delayed_by(defects: List[Defect]) -> Result:
+    return {"outcome": "answered", "defects": defects}
 
 
 class Dialogues:
@@ -59,9 +64,13 @@ class Dialogues:
             return refusing("configuration", failed)
         if is_stand_alone and time.monotonic() < self.deadline:
             result = self.ask_stand_alone(self.plan.receiver_of(service))
+        is_busy = any(one.problem == BUSY for one in result.get("defects", []))
+        if is_busy and self.request.is_thorough:
+            result = self.ask_without_servers(self.plan.receiver_of(service)) or result
         if result["outcome"] in FAILURES or service is not self.plan.services[0]:
             return result
-        if (sends_envelope or not visited) and self.is_visit_due(service, is_stand_alone):
+        # A session at the port would only wait for the busy server too, and keep an smtpd from the clients.
+        if (sends_envelope or not visited) and not is_busy and self.is_visit_due(service, is_stand_alone):
             visited = self.visit(service, sends_envelope)
         visited = visited or result
         return {**visited, "defects": list(dict.fromkeys(visited.get("defects", []) + result.get("defects", [])))}
@@ -82,6 +91,10 @@ class Dialogues:
         if result["outcome"] not in FAILURES or result["outcome"] == "suspended":
             return result
         causes = self.inspection.refusing() or self.configuration_errors(self.start_errors(service))
+        if result["outcome"] == "refusing" and not causes:
+            busy = self.busy_servers()
+            if busy:
+                return delayed_by(busy)
         if causes and self.request.needs_mail:
             return refusing("dialogue", causes)
         if result["outcome"] == "refusing":
@@ -104,14 +117,29 @@ class Dialogues:
             if unmet:
                 return refusing("configuration", unmet)
             for variant in content_services(service):
-                content = ContentDialogue(variant, self.plan.folder, self.inspection, self.deadline)
-                if content.may_go_on():
-                    content.hold()
-                if content.faults:
-                    return self.judge_fault(service, content)
+                result = self.ask_about_content(service, variant)
+                if result:
+                    return result
         text = f'STARTTLS is answered with "{dialogue.tls_refusal}"'
         remarks = [Defect("Postfix", "STARTTLS", "dialogue", False, text)] if dialogue.tls_refusal else []
         return {"outcome": "answered", "defects": remarks}
+
+    def ask_about_content(self, service: Service, variant: Service) -> Optional[Result]:
+        """Returns None if the dialogue passes."""
+        content = ContentDialogue(variant, self.plan.folder, self.inspection, self.deadline)
+        if content.may_go_on():
+            content.hold()
+        return self.judge_fault(service, content) if content.faults else None
+
+    def ask_without_servers(self, service: Service) -> Optional[Result]:
+        """Returns a failure or None. Sessions that wait for a hung daemon of Postfix keep a server's workers too."""
+        others = Dialogues(self.request, self.plan, self.inspection.anew(has_workers=False), self.visits)
+        result = others.ask_about_content(service, content_service(service))
+        return result if result and result["outcome"] in FAILURES else None
+
+    def busy_servers(self) -> List[Defect]:
+        """Clients may have taken the workers of a server since it has passed its test."""
+        return self.inspection.busy() or self.inspection.anew(has_workers=True).busy()
 
     def unmet_defects(self, service: Service, passed: StandAloneDialogue) -> List[Defect]:
         """The failed parts that only other clients meet: a table that smtpd could not open, or a milter of theirs."""
@@ -123,9 +151,16 @@ class Dialogues:
         fault = dialogue.faults[0]
         has_timed_out = isinstance(fault.error, socket.timeout)
         failed = self.inspection.refusing() or (self.inspection.blocking() if has_timed_out else [])
-        if has_timed_out and not (failed or dialogue.causes) and self.inspection.explains_delay():
-            return {"outcome": "answered", "defects": self.inspection.defects()}
-        causes = dialogue.causes or blamed(failed, dialogue.complaints) or failed
+        if not (failed or dialogue.causes):
+            if has_timed_out and self.inspection.explains_delay():
+                return delayed_by(self.inspection.defects())
+            # Postfix's own time limit for a busy server may be shorter than ours, or that server's backlog is full.
+            busy = self.busy_servers()
+            if busy and (has_timed_out or named_in(dialogue.complaints, busy)):
+                return delayed_by(busy)
+        # Postfix may have waited for a silent filter until its own time limit.
+        filters = [one for one in self.inspection.blocking() if one.part == "proxy filter"]
+        causes = dialogue.causes or blamed(failed + filters, dialogue.complaints) or failed
         if not causes:
             complaints = dialogue.complaints + self.start_errors(service)
             # A warning does not explain why Postfix is silent.

@@ -15,7 +15,7 @@ from pulumi_pacemaker.intake.dialogues import FAILURES, refusing
 from pulumi_pacemaker.intake.intake import Examination, with_remarks
 from pulumi_pacemaker.intake.parts import Defect
 from pulumi_pacemaker.intake.plan import Plan, make_plan, plan_of_port
-from pulumi_pacemaker.intake.replies import blamed, failed_resolver
+from pulumi_pacemaker.intake.replies import blamed, failed_resolver, named_in
 from pulumi_pacemaker.intake.visit import Request, Result
 from pulumi_pacemaker.postfix.configuration import Service
 from pulumi_pacemaker.postfix.needs import port_of
@@ -71,7 +71,8 @@ class Review(Examination):
         causes = causes or (self.inspection.blocking() if are_waiting else [])
         if causes:
             return refusing("clients", causes)
-        if not faults:
+        # The busy server is reported already.
+        if not faults or named_in(clients.complaints, self.inspection.busy()):
             return passed
         text = quotable([f"clients of port {port_of(service)} are refused ({faults[-1].reply})"])[0]
         defect = Defect("Postfix", "log", "clients", True, text)

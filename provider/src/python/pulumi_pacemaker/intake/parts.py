@@ -7,8 +7,10 @@ from typing import Callable, Dict, List, NamedTuple, Optional, Tuple, Union
 
 from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, Step
 from pulumi_pacemaker.base.findings import quotable
+from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.base.owners import listeners_at, listeners_of_path, sockets_on, unit_of
 from pulumi_pacemaker.intake.keys import test_keys
+from pulumi_pacemaker.intake.load import BUSY, KINDS_WITH_WORKERS, ping_under_load
 from pulumi_pacemaker.intake.lookups import (
     DEGRADED,
     hosts_of,
@@ -17,16 +19,22 @@ from pulumi_pacemaker.intake.lookups import (
     test_file_table,
     test_resolver,
 )
-from pulumi_pacemaker.intake.pings import path_on_node, ping
+from pulumi_pacemaker.intake.pings import UNGREETED, path_on_node, ping
 from pulumi_pacemaker.intake.storage import test_queue
 from pulumi_pacemaker.postfix.needs import addresses_of
 from pulumi_pacemaker.postfix.reach import Origin, is_this_node
 from pulumi_pacemaker.postfix.servers import Server, parse_socket, sockets_of
 
 NAMES = {"sasl": "SASL server", "policy": "policy server", "filter": "proxy filter", "database": "table"}
+PARTS_WITH_WORKERS = [NAMES.get(one, one) for one in KINDS_WITH_WORKERS]
+
+# The test of such a part keeps its own time limit. On a loaded node, listing the sockets may add this much.
+LISTING_SECONDS = scaled(10)
 
 PREDICATES = {
     HUNG: "does not respond within {seconds:g} s",
+    UNGREETED: "does not greet within {seconds:g} s",
+    BUSY: "is busy: all its workers have a session",
     UNTESTED: "could not be tested",
     DEGRADED: "has a host that does not answer",
     "down": "cannot be reached",
@@ -94,6 +102,8 @@ def reverse_lookup_part(address: str, jail: Optional[str]) -> Part:
 
 def server_part(server: Server, origin: Origin) -> Part:
     def test(seconds: float) -> Optional[str]:
+        if server.kind in KINDS_WITH_WORKERS:
+            return ping_under_load(server, origin, seconds)
         return ping(server, origin) if sockets_of(server) else test_database(server.endpoint, origin, seconds)
 
     kind, name = NAMES.get(server.kind, server.kind), quotable([server.endpoint])[0]
@@ -143,11 +153,19 @@ class Inspection:
         """A separate inspection, which does not wait for the other parts."""
         return Inspection([one for one in self.parts if one.kind == kind], self.seconds, self.began)
 
+    def anew(self, has_workers: bool) -> "Inspection":
+        """A separate inspection with its own time limit, of the servers with workers or of the other parts."""
+        parts = [one for one in self.parts if (one.kind in PARTS_WITH_WORKERS) == has_workers]
+        return Inspection(parts, self.seconds, time.monotonic())
+
     def start(self) -> None:
         if self.steps is None:
             limit = time_left(self.seconds, self.began)
             self.deadline = time.monotonic() + limit
-            self.steps = [Step(partial(part.test, limit), limit) for part in self.parts]
+            self.steps = [
+                Step(partial(part.test, limit), limit + (LISTING_SECONDS if part.kind in PARTS_WITH_WORKERS else 0))
+                for part in self.parts
+            ]
 
     def results(self) -> Dict[Defect, Part]:
         self.start()
@@ -162,9 +180,13 @@ class Inspection:
     def refusing(self) -> List[Defect]:
         return [one for one in self.results() if one.refuses]
 
+    def busy(self) -> List[Defect]:
+        return [one for one in self.results() if one.problem == BUSY]
+
     def blocking(self) -> List[Defect]:
         """The parts for which Postfix may wait without end. That includes one host of a database that has others."""
         waited_for = [one for one in self.results() if one.problem == DEGRADED or (one.refuses and one.problem == HUNG)]
+        waited_for += [one._replace(problem=HUNG) for one in self.results() if one.problem == UNGREETED]
         return [one._replace(refuses=True) for one in waited_for]
 
     def defects_without_postfix(self) -> List[Defect]:
@@ -176,14 +198,14 @@ class Inspection:
         ]
 
     def explains_delay(self) -> bool:
-        """Whether Postfix waits for a part that it will then go on without."""
-        return any(one.problem == HUNG and not one.refuses and one.part != "resolver" for one in self.results())
+        """Whether Postfix waits for a part that is busy, or that it will then go on without."""
+        optional = [one for one in self.results() if one.problem == HUNG and not one.refuses and one.part != "resolver"]
+        return bool(optional or self.busy())
 
     def defect_of(self, part: Part, problem: str) -> Defect:
         found = Step(part.find_unit, self.seconds).result() if part.find_unit and problem != UNTESTED else None
         unit = None if found in (HUNG, UNTESTED) else found
         subject = f"the {part.kind} {unit} ({part.name})" if unit else f"the {part.kind} {part.name}"
         text = f"{subject} {PREDICATES[problem].format(seconds=self.seconds)}"
-        return Defect(
-            part.kind, part.name, problem, not part.is_optional and problem not in (UNTESTED, DEGRADED), text, unit
-        )
+        refuses = not part.is_optional and problem not in (UNTESTED, DEGRADED, UNGREETED, BUSY)
+        return Defect(part.kind, part.name, problem, refuses, text, unit, warns=problem == BUSY)

@@ -5,6 +5,7 @@ import os
 import re
 import socket
 import struct
+import time
 from typing import NamedTuple, Optional
 
 from pulumi_pacemaker.base.bounded import UNTESTED
@@ -12,6 +13,9 @@ from pulumi_pacemaker.postfix.reach import LOOKUP_KEY, Origin, join_groups_of
 from pulumi_pacemaker.postfix.servers import Server, sockets_of
 
 MOST_REPLY_BYTES = 65536
+
+# A proxy filter has not greeted. It may only be slow, so this needs a dialogue that times out as proof.
+UNGREETED = "ungreeted"
 
 # The client is the loopback address, for which a policy server needs no DNS lookup.
 POLICY_REQUEST = """request=smtpd_access_policy
@@ -49,9 +53,6 @@ def exchange_with(server: Server) -> Exchange:
         return Exchange(POLICY_REQUEST.encode(), rb"action=.*\n")
     if server.kind == "sasl":
         return Exchange(f"VERSION\t1\t0\nCPID\t{os.getpid()}\n".encode(), rb"\nDONE\n")
-    if server.kind == "filter":
-        # A proxy filter whose processes are all busy does not greet, so a connection has to be enough.
-        return Exchange(b"", b"")
     if server.endpoint.startswith("tcp:"):
         return Exchange(f"get {LOOKUP_KEY}\n".encode(), rb"\n")
     request = f"{server.endpoint.rpartition(':')[2]} {LOOKUP_KEY}".encode()
@@ -82,9 +83,9 @@ def connect(server: Server, origin: Origin) -> socket.socket:
     return connection
 
 
-def ping(server: Server, origin: Origin) -> Optional[str]:
+def ping(server: Server, origin: Origin, greeting_seconds: float = 0) -> Optional[str]:
     """Returns the problem, if there is one. This gives up root's rights, and blocks while the server hangs."""
-    is_root = os.geteuid() == 0
+    is_root, began = os.geteuid() == 0, time.monotonic()
     try:
         connection = connect(server, origin)
     except PermissionError:
@@ -92,7 +93,20 @@ def ping(server: Server, origin: Origin) -> Optional[str]:
     except OSError:
         return "down"
     with connection:
+        if server.kind == "filter":
+            return await_greeting(connection, began + greeting_seconds)
         return None if replies(connection, exchange_with(server)) else "closed"
+
+
+def await_greeting(connection: socket.socket, deadline: float) -> Optional[str]:
+    connection.settimeout(max(deadline - time.monotonic(), 0.001))
+    with contextlib.suppress(OSError):
+        try:
+            connection.recv(4096)
+        except socket.timeout:
+            return UNGREETED
+        connection.sendall(b"QUIT\r\n")
+    return None
 
 
 def replies(connection: socket.socket, exchange: Exchange) -> bool:

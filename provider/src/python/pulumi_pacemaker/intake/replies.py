@@ -27,14 +27,17 @@ def needs_dns(reply: str) -> bool:
 
 def blamed(defects: List[Defect], complaints: List[str]) -> List[Defect]:
     """The defects that keep mail out by our reading of the configuration, and of which Postfix has complained too."""
+    return [one for one in named_in(complaints, defects) if one.refuses]
 
+
+def named_in(complaints: List[str], defects: List[Defect]) -> List[Defect]:
     def is_named(defect: Defect) -> bool:
         # Postfix names a socket or a file without its type.
         name = re.sub(r"^((inet|unix|local|tcp|socketmap):)+|^\w+:(?=/)", "", defect.name)
         words = "queue file|queue space|create file" if defect.part == "queue" else re.escape(name) + r"(?![\w-])"
         return any(re.search(words, one) for one in complaints)
 
-    return [one for one in defects if one.refuses and is_named(one)]
+    return list(filter(is_named, defects))
 
 
 def failed_resolver(defects: List[Defect]) -> List[Defect]:

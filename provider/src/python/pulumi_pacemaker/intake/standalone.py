@@ -250,7 +250,7 @@ class StandAloneDialogue(Session):
         self.patiently(super().shake_hands)
 
     def patiently(self, wait: Callable[[], Value]) -> Value:
-        """A healthy smtpd may wait for DNS. The long wait for that ends early if a part has failed that it needs."""
+        """A healthy smtpd may wait for DNS. The long wait for that ends early if a part has failed or is busy."""
         began, inspection = time.monotonic(), self.inspection
         with contextlib.suppress(socket.timeout):
             self.reply_seconds = PROMPT_SECONDS
@@ -266,7 +266,7 @@ class StandAloneDialogue(Session):
             if master and (master.is_stopped or has_spun(activity, activity_of(master))):
                 self.causes = [STOPPED_MASTER if master.is_stopped else SPINNING_MASTER]
                 raise
-            if inspection.refusing():
+            if inspection.refusing() or inspection.busy():
                 raise
         self.reply_seconds = max(began + max(REPLY_SECONDS, inspection.seconds) - time.monotonic(), PROMPT_SECONDS)
         return wait()
