@@ -21,6 +21,8 @@ OWN_WORDS = "\x1e"
 MAX_FINDINGS = 20
 # A cdb table cannot be listed.
 LISTABLE = {"btree": ".db", "hash": ".db", "lmdb": ".lmdb"}
+# Berkeley DB writes one of these numbers at byte 12 of a file, in the byte order of the machine.
+MAGIC_NUMBERS = {0x053162: "btree", 0x061561: "hash"}
 
 
 class Result(NamedTuple):
@@ -158,12 +160,21 @@ def alias_entries(scratch: str, kind: str, path: str) -> Optional[List[str]]:
     return entries(scratch, f"{kind}:{copy}") if result.code == 0 else None
 
 
+def is_of_other_type(kind: str, built_path: str) -> bool:
+    """Whether the header of a file names another type. postmap would say so too, but pauses for a second then."""
+    try:
+        with open(built_path, "rb") as file:
+            return MAGIC_NUMBERS.get(int.from_bytes(file.read(16)[12:], sys.byteorder), kind) != kind
+    except OSError:
+        return False
+
+
 def compare(scratch: str, paths: List[str]) -> int:
     for path in paths:
         for kind, ending in LISTABLE.items():
             if not (os.access(path, os.R_OK) and os.path.exists(path + ending)):
                 continue
-            built = entries(scratch, f"{kind}:{path}")
+            built = None if is_of_other_type(kind, path + ending) else entries(scratch, f"{kind}:{path}")
             if built is None or built != entries(scratch, "texthash:" + path):
                 print(f"postmap {kind}:{path}")
             # postalias ends each table with this entry.
