@@ -9,7 +9,7 @@ const packageName = "pulumi_pacemaker";
 /** Returns a file of the package's folder `shell`, which the provider runs too. */
 export const shellLibrary = (name: string): string => readNodeScript(join(__dirname, packageName, "shell"), name);
 
-/** Returns a candidate path for each name that a Python module imports, and for each shell file that it names. */
+/** Returns a candidate path for each name that a Python module imports, and for each other file that it names. */
 export function referencesOf(path: string, source: string): string[] {
   const namesIn = (list: string): string[] => (list.match(/[\w.]+/g) ?? []).map((name) => name.replaceAll(".", "/"));
   const plain = [...source.matchAll(/^ *import (.*)/gm)].flatMap(([, names]) => namesIn(names!));
@@ -25,6 +25,7 @@ export function referencesOf(path: string, source: string): string[] {
     `${posix.dirname(path)}/__init__.py`,
     ...modules.flatMap((name) => [`${name}.py`, posix.join(name, "__init__.py")]),
     ...[...source.matchAll(/"(\w+\.sh)"/g)].map(([, name]) => `${packageName}/shell/${name}`),
+    ...[...source.matchAll(/"(\w+\.json)"/g)].map(([, name]) => `${packageName}/${name}`),
   ];
 }
 
