@@ -2,7 +2,7 @@
 
 import { parseArgs } from "node:util";
 
-import { isSuite, stages, suites, type LabOptions, type Stage, type Suite } from "./plan";
+import { isSuite, selectableSuites, stages, type LabOptions, type Stage, type Suite } from "./plan";
 
 export type LabCommand =
   | { verb: "help" }
@@ -19,7 +19,7 @@ export class UsageError extends Error {}
 
 export const usage = `Usage: npm run lab -- COMMAND
 
-  up      start a lab unless it is up    [--suite ${suites.join("|")}] [--nodes 3] [--name NAME]
+  up      start a lab unless it is up    [--suite ${selectableSuites.join("|")}] [--nodes 3] [--name NAME]
                                          [--stage ${stages.join("|")}] [--virtual 0]
   down    remove a lab completely        [--all]
   status  list the labs and their health [--json]
@@ -130,7 +130,7 @@ function parseOptions(args: readonly string[]) {
 
 function parseSuite(text: string | undefined): Suite | undefined {
   if (text === undefined || isSuite(text)) return text;
-  throw new UsageError(`--suite is ${suites.join(" or ")}, not "${text}".`);
+  throw new UsageError(`--suite is one of ${selectableSuites.join(", ")}, not "${text}".`);
 }
 
 function parseStage(text: string): Stage {

@@ -12,13 +12,11 @@ import type { Suite } from "./plan";
 import { withProgress } from "./progress";
 import { clusterRecipe, hookOption, type Recipe } from "./recipes";
 
-type Release = Suite | "testing";
-
 /** The timeout of a build. An hour is enough for a slow mirror, and for the kernel on a slow machine. */
 const buildMs = 60 * 60_000;
 
 /** The cache key of a base image. It covers the recipe, but not the versions of the packages. */
-export function recipeHash(suite: Release, recipe = clusterRecipe): string {
+export function recipeHash(suite: Suite, recipe = clusterRecipe): string {
   const { packages, hooks } = recipe;
   const hash = createHash("sha256").update(JSON.stringify([suite, packages]));
   for (const { script, args = [] } of hooks) hash.update(readFileSync(script)).update(args.join(" "));
@@ -26,17 +24,17 @@ export function recipeHash(suite: Release, recipe = clusterRecipe): string {
 }
 
 /** The name of a base without its hash. */
-const baseName = (suite: Release, { prefix }: Recipe): string => `${prefix}${suite}`;
+const baseName = (suite: Suite, { prefix }: Recipe): string => `${prefix}${suite}`;
 
 /** The path of a suite's base image, which may not be built yet. */
-export function basePath(suite: Release, recipe = clusterRecipe): string {
+export function basePath(suite: Suite, recipe = clusterRecipe): string {
   const name = `${baseName(suite, recipe)}-${recipeHash(suite, recipe)}`;
   return join(basesDir(), name);
 }
 
 /** Returns the base of a suite, from the cache or freshly built. */
 export async function ensureBase(
-  suite: Release,
+  suite: Suite,
   log: (line: string) => void,
   signal?: AbortSignal,
   recipe = clusterRecipe,
@@ -56,7 +54,7 @@ export async function ensureBase(
 }
 
 /** Builds in a temporary folder and renames it at the end, so that the cache never has a partial image. */
-async function build(suite: Release, recipe: Recipe, log: (line: string) => void, signal?: AbortSignal): Promise<void> {
+async function build(suite: Suite, recipe: Recipe, log: (line: string) => void, signal?: AbortSignal): Promise<void> {
   mkdirSync(basesDir(), { recursive: true, mode: 0o755 });
   const name = baseName(suite, recipe);
   const dir = mkdtempSync(join(basesDir(), temporaryPrefix(name)));

@@ -14,4 +14,4 @@ export { labNames } from "./folder";
 export { labObstacles, obstaclesMessage, ObstaclesError } from "./host";
 export { inNamespace } from "./network";
 export { ownNamespace, relayTo, type Relay } from "./relay";
-export { planLab, suites, type LabOptions, type Stage, type Suite } from "./plan";
+export { planLab, selectableSuites, suites, type LabOptions, type Stage, type Suite } from "./plan";

@@ -1,7 +1,11 @@
 /** Computes the names and addresses of a lab from its options. */
 
+/** The releases that the tests, the soaks and the benchmarks cover. */
 export const suites = ["bookworm", "trixie"] as const;
-export type Suite = (typeof suites)[number];
+
+/** Debian testing changes daily, so it is used only on request. */
+export const selectableSuites = [...suites, "testing"] as const;
+export type Suite = (typeof selectableSuites)[number];
 
 /**
  * What the nodes have when the lab comes up. "cluster": they form a cluster. "installed": they have the packages, and each
@@ -49,7 +53,7 @@ export interface LabOptions {
 }
 
 export function isSuite(text: string): text is Suite {
-  return (suites as readonly string[]).includes(text);
+  return (selectableSuites as readonly string[]).includes(text);
 }
 
 /** A lab's name ends up in paths, namespaces and cgroups: keep it plain and short. */

@@ -1,7 +1,7 @@
 // npm test -- [--lanes N] [--suite NAME] [rest | fast | cluster | PART_OF_A_PATH...]
 // npm run test:all -- [--lanes N] [--suite NAME] [--restart] [fast | cluster | PART_OF_A_PATH...]
 import { parseArgs } from "node:util";
-import { suites } from "../lab";
+import { selectableSuites, suites } from "../lab";
 import { oneSuite } from "../harness/cluster/suites";
 import { cacheRoot, REPO } from "../harness/places";
 import { announce, findInstalls } from "../harness/runner/announcement";
@@ -41,8 +41,8 @@ async function main(): Promise<number> {
     allowPositionals: true,
   });
   const { all = false, restart = false, suite, lanes } = values;
-  if (suite !== undefined && !suites.some((name) => name === suite))
-    throw new Error(`--suite needs one of ${suites.join(", ")}.`);
+  if (suite !== undefined && !selectableSuites.some((name) => name === suite))
+    throw new Error(`--suite needs one of ${selectableSuites.join(", ")}.`);
   if (lanes !== undefined && !/^[1-9]\d*$/.test(lanes))
     throw new Error("--lanes needs the number of files that run at a time.");
   process.chdir(REPO);
@@ -66,7 +66,7 @@ async function main(): Promise<number> {
   const willRun = (file: string): boolean => isPending(file) && !skips.has(file);
   const fast = [...unit, ...system].filter(willRun);
   const cluster = selection.cluster.filter(willRun);
-  const labSuites = isFirstVisit ? [oneSuite("bookworm")] : suites;
+  const labSuites = isFirstVisit || suite === "testing" ? [oneSuite("bookworm")] : suites;
   const tiers = {
     unit: unit.some(willRun) ? selection.fast.filter(isUnitTest) : [],
     system: system.filter(willRun),

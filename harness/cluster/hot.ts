@@ -5,7 +5,7 @@ import { activeUnits, addresses, listens, onNode } from "./cluster";
 import { all, parseXml } from "./xml";
 
 /** Postfix's real unit. */
-export const hotUnits = { bookworm: "postfix@-", trixie: "postfix" };
+export const hotUnits = { bookworm: "postfix@-", trixie: "postfix", testing: "postfix" };
 
 /** The node that holds the address, once Postfix runs on all of the nodes given and answers there. */
 export async function servesHot(lab: Lab, nodes = lab.nodes.map(({ name }) => name)): Promise<string> {

@@ -22,7 +22,11 @@ exports.endpoint = smtp.endpoint;
 `;
 
 /** Postfix's units: on Debian 12, the first is an empty wrapper of the second, which is the real one. */
-const units: Record<Suite, string[]> = { bookworm: ["postfix", "postfix@-"], trixie: ["postfix"] };
+const units: Record<Suite, string[]> = {
+  bookworm: ["postfix", "postfix@-"],
+  trixie: ["postfix"],
+  testing: ["postfix"],
+};
 
 /** What every program with the stack, and every order of its steps, makes: in the spelling of `configuration`. */
 const resources = (unit: string, timeout: string): string => `  <resources>
@@ -41,7 +45,11 @@ const resources = (unit: string, timeout: string): string => `  <resources>
           <op id="smtp_service-start-interval-0s" interval="0s" name="start" timeout="${timeout}">
           <op id="smtp_service-stop-interval-0s" interval="0s" name="stop" timeout="${timeout}">`;
 
-const made: Record<Suite, string> = { bookworm: resources("postfix@-", "100"), trixie: resources("postfix", "100s") };
+const made: Record<Suite, string> = {
+  bookworm: resources("postfix@-", "100"),
+  trixie: resources("postfix", "100s"),
+  testing: resources("postfix", "100s"),
+};
 
 export const smtpStack = {
   program,

@@ -1,8 +1,8 @@
 /** Which Debian releases a test runs on. `--suite NAME` of the test commands overrides each choice. */
-import { suites, type Suite } from "../../lab";
+import { selectableSuites, suites, type Suite } from "../../lab";
 
 function requestedSuite(): Suite | undefined {
-  return suites.find((suite) => suite === process.env.PACEMAKER_TEST_SUITE);
+  return selectableSuites.find((suite) => suite === process.env.PACEMAKER_TEST_SUITE);
 }
 
 /** The release for a test whose subject is the same on both. */

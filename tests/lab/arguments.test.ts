@@ -20,6 +20,7 @@ const understood: [string, unknown][] = [
     { verb: "exec", name: "bookworm", node: "node-02", argv: ["pcs", "status", "--full"] },
   ],
   ["ssh --name mine node-01", { verb: "ssh", name: "mine", node: "node-01", argv: [] }],
+  ["down --suite testing", { verb: "down", name: "testing" }],
   ["up --suite trixie --nodes 2", { verb: "up", options: { suite: "trixie", name: undefined, nodes: 2 } }],
 ];
 
@@ -31,7 +32,7 @@ for (const [line, command] of understood) {
 
 const refused: [string, string][] = [
   ["upp", 'There is no command "upp".'],
-  ["up --suite sid", '--suite is bookworm or trixie, not "sid".'],
+  ["up --suite sid", '--suite is one of bookworm, trixie, testing, not "sid".'],
   ["up --nodes many", '--nodes is a number, not "many".'],
   ["down --nodes 3", '"down" takes no --nodes.'],
   ["down --name mine --all", '"down --all" takes neither --name nor --suite.'],

@@ -341,7 +341,7 @@ suite("--suite", () => {
   test("refuses an unknown release before any test runs", async (t) => {
     const { run } = checkout(t, { a: `test("a", () => {});` });
     const { code, closing, started } = await run(["fast", "--suite", "sid"]);
-    assert.deepEqual([code, closing, started], [1, "--suite needs one of bookworm, trixie.", []]);
+    assert.deepEqual([code, closing, started], [1, "--suite needs one of bookworm, trixie, testing.", []]);
   });
 });
 

@@ -27,7 +27,7 @@ import {
 } from "../../../harness/postfix/stack";
 
 /** The units of the two instances, how the release ties them together, and where docs/postfix/stack.md separates them. */
-const releases = {
+const stable = {
   bookworm: {
     smtp: "postfix@-",
     mx: "postfix@postfix-mx",
@@ -42,6 +42,7 @@ const releases = {
     heading: "### Separate the units on Debian 13",
   },
 };
+const releases = { ...stable, testing: stable.trixie };
 
 const mxAddress = "192.0.2.26";
 const healthCheck = { interval: "2s", timeout: "2s", failures: 2 };
