@@ -2,7 +2,16 @@
 
 import { parseArgs } from "node:util";
 
-import { isSuite, selectableSuites, stages, type LabOptions, type Stage, type Suite } from "./plan";
+import {
+  isSuite,
+  selectableSuites,
+  stages,
+  variants,
+  type LabOptions,
+  type Stage,
+  type Suite,
+  type Variant,
+} from "./plan";
 
 export type LabCommand =
   | { verb: "help" }
@@ -20,7 +29,7 @@ export class UsageError extends Error {}
 export const usage = `Usage: npm run lab -- COMMAND
 
   up      start a lab unless it is up    [--suite ${selectableSuites.join("|")}] [--nodes 3] [--name NAME]
-                                         [--stage ${stages.join("|")}] [--virtual 0]
+                                         [--stage ${stages.join("|")}] [--virtual 0] [--variant ${variants.join("|")}]
   down    remove a lab completely        [--all]
   status  list the labs and their health [--json]
   reset   restore the empty cluster
@@ -38,6 +47,7 @@ const options = {
   nodes: { type: "string" },
   stage: { type: "string" },
   virtual: { type: "string" },
+  variant: { type: "string" },
   all: { type: "boolean", default: false },
   json: { type: "boolean", default: false },
   help: { type: "boolean", short: "h", default: false },
@@ -45,7 +55,7 @@ const options = {
 
 /** The options of each command, besides --suite and --name. */
 const allowed: Record<string, readonly string[]> = {
-  up: ["nodes", "stage", "virtual"],
+  up: ["nodes", "stage", "virtual", "variant"],
   down: ["all"],
   status: ["json"],
   reset: [],
@@ -66,7 +76,7 @@ export function parseArguments(words: readonly string[]): LabCommand {
   }
   const known = allowed[verb];
   if (!known) throw new UsageError(`There is no command "${verb}".`);
-  for (const name of ["nodes", "stage", "virtual", "all", "json"] as const) {
+  for (const name of ["nodes", "stage", "virtual", "variant", "all", "json"] as const) {
     if (values[name] !== undefined && values[name] !== false) {
       if (!known.includes(name)) {
         throw new UsageError(`"${verb}" takes no --${name}.`);
@@ -105,6 +115,7 @@ export function parseArguments(words: readonly string[]): LabCommand {
           nodes: parseCount("--nodes", values.nodes),
           ...(values.stage !== undefined && { stage: parseStage(values.stage) }),
           ...(values.virtual !== undefined && { virtual: parseCount("--virtual", values.virtual) }),
+          ...(values.variant !== undefined && { variant: parseVariant(values.variant) }),
         },
       };
     case "down":
@@ -126,6 +137,12 @@ function parseOptions(args: readonly string[]) {
   } catch (error) {
     throw new UsageError((error as Error).message);
   }
+}
+
+function parseVariant(text: string): Variant {
+  const variant = variants.find((one) => one === text);
+  if (variant) return variant;
+  throw new UsageError(`--variant is ${variants.join(" or ")}, not "${text}".`);
 }
 
 function parseSuite(text: string | undefined): Suite | undefined {

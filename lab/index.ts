@@ -14,4 +14,5 @@ export { labNames } from "./folder";
 export { labObstacles, obstaclesMessage, ObstaclesError } from "./host";
 export { inNamespace } from "./network";
 export { ownNamespace, relayTo, type Relay } from "./relay";
+export { variantCommand } from "./variant";
 export { planLab, selectableSuites, suites, type LabOptions, type Stage, type Suite } from "./plan";

@@ -14,6 +14,10 @@ export type Suite = (typeof selectableSuites)[number];
 export const stages = ["cluster", "installed", "bare"] as const;
 export type Stage = (typeof stages)[number];
 
+/** The distributions whose Postfix the nodes can imitate. */
+export const variants = ["rhel"] as const;
+export type Variant = (typeof variants)[number];
+
 export const maxNodes = 9;
 export const networkPrefix = 24;
 export const clientName = "client";
@@ -38,6 +42,7 @@ export interface LabPlan {
   suite: Suite;
   /** Undefined stands for "cluster". */
   stage?: Exclude<Stage, "cluster">;
+  variant?: Variant;
   nodes: NodePlan[];
   /** The network namespace of the bridge and of the programs under test. */
   namespace: string;
@@ -48,6 +53,7 @@ export interface LabOptions {
   name?: string;
   nodes?: number;
   stage?: Stage;
+  variant?: Variant;
   /** How many of the nodes are virtual machines, from the first one on. `stage` then applies to the others. */
   virtual?: number;
 }
@@ -81,17 +87,27 @@ export function planLab(options: LabOptions = {}): LabPlan {
   if (!Number.isInteger(count) || count < 1 || count > maxNodes) {
     throw new Error(`A lab has 1 to ${maxNodes} nodes, not ${count}.`);
   }
-  const { stage = "cluster", virtual = 0 } = options;
+  const { stage = "cluster", virtual = 0, variant } = options;
   if (!Number.isInteger(virtual) || virtual < 0 || virtual > count) {
     throw new Error(`A lab of ${count} nodes has 0 to ${count} virtual machines, not ${virtual}.`);
   }
   if (virtual > 0 && stage === "cluster") {
     throw new Error('A lab with virtual machines needs the stage "bare" or "installed".');
   }
+  if (variant && (suite !== "trixie" || stage !== "cluster")) {
+    throw new Error(`The variant ${variant} needs the suite trixie and the stage "cluster".`);
+  }
   const nodes = Array.from({ length: count }, (_, index): NodePlan => {
     const node = `node-${String(index + 1).padStart(2, "0")}`;
     const plan = { name: node, address: `192.0.2.${11 + index}`, namespace: namespaceOf(name, node) };
     return index < virtual ? { ...plan, isVirtual: true } : plan;
   });
-  return { name, suite, nodes, namespace: namespaceOf(name), ...(stage !== "cluster" && { stage }) };
+  return {
+    name,
+    suite,
+    nodes,
+    namespace: namespaceOf(name),
+    ...(stage !== "cluster" && { stage }),
+    ...(variant && { variant }),
+  };
 }

@@ -19,6 +19,8 @@ export async function labReset(lab: Lab): Promise<void> {
     throw new Error(
       `Lab ${lab.name} came up without a cluster, and cannot be reset. Take it down and bring it up again.`,
     );
+  if (lab.variant)
+    throw new Error(`Lab ${lab.name} is a variant, and cannot be reset. Take it down and bring it up again.`);
   await withLock(lab.name, () => resetLab(lab));
 }
 

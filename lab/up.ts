@@ -30,6 +30,7 @@ import {
 } from "./plan";
 import { bareRecipe, recipeOf } from "./recipes";
 import { overSsh } from "./ssh";
+import { applyVariant } from "./variant";
 import { makeDisks } from "./virtual/disks";
 import { ensureKernel } from "./virtual/kernel";
 import { powerOn } from "./virtual/power";
@@ -94,6 +95,7 @@ function withExistingOptions(options: LabOptions, existing: Lab | undefined): La
     suite: options.suite ?? existing?.suite,
     nodes: options.nodes ?? existing?.nodes.length,
     stage: options.stage ?? existing?.stage,
+    variant: options.variant ?? existing?.variant,
     virtual: options.virtual ?? (existing && virtualAmong(existing.nodes).length),
   };
 }
@@ -112,8 +114,8 @@ async function reasonToRecreate(
 
 /** Describes the first given option that the existing lab does not match. */
 export function mismatch(
-  existing: Pick<LabPlan, "suite" | "nodes" | "stage">,
-  { suite, nodes, stage, virtual }: LabOptions,
+  existing: Pick<LabPlan, "suite" | "nodes" | "stage" | "variant">,
+  { suite, nodes, stage, variant, virtual }: LabOptions,
 ): string | undefined {
   if (suite !== undefined && suite !== existing.suite) {
     return `its suite is ${existing.suite}, and ${suite} was requested`;
@@ -124,6 +126,7 @@ export function mismatch(
   if (stage !== undefined && stage !== (existing.stage ?? "cluster")) {
     return `it came up at another stage than "${stage}"`;
   }
+  if (variant !== undefined && variant !== existing.variant) return `it is not of the variant ${variant}`;
   const machines = virtualAmong(existing.nodes).length;
   if (virtual !== undefined && virtual !== machines) {
     return `its number of virtual machines is ${machines}, and ${virtual} was requested`;
@@ -149,6 +152,7 @@ async function build(plan: LabPlan, log: Log, signal?: AbortSignal): Promise<Lab
       await (plan.stage
         ? writeMachineFiles(root, plan, node, secrets.publicKey)
         : writeNodeFiles(root, plan, node, secrets));
+      if (plan.variant) await applyVariant(root, node, plan.variant);
       if (node.isVirtual) await makeDisks(plan.name, node, signal);
     }),
   ]);
@@ -192,13 +196,11 @@ function writeKnownHosts(plan: LabPlan, file: string): Record<string, string> {
 }
 
 async function waitFormed(plan: LabPlan, log: Log, signal?: AbortSignal): Promise<void> {
-  await waitHealthy(plan.name, plan.nodes, {
-    timeoutMs: 180_000,
-    intervalMs: 250,
-    signal,
-    onMissing: (missing) => log(`... ${missing}`),
-  });
-  log("partition with quorum, all nodes online, sshd, pcsd and Postfix answer");
+  const onMissing = (missing: string): void => log(`... ${missing}`);
+  // The Postfix of a variant does not start by itself.
+  const ports = plan.variant && [22, 2224];
+  await waitHealthy(plan.name, plan.nodes, { timeoutMs: 180_000, intervalMs: 250, signal, onMissing }, ports);
+  log(`partition with quorum, all nodes online, ${ports ? "sshd and pcsd" : "sshd, pcsd and Postfix"} answer`);
 }
 
 /** Removes the short dc-deadtime, and saves the configuration for `reset`. */

@@ -32,6 +32,7 @@ for (const [line, command] of understood) {
 
 const refused: [string, string][] = [
   ["upp", 'There is no command "upp".'],
+  ["up --variant suse", '--variant is rhel, not "suse".'],
   ["up --suite sid", '--suite is one of bookworm, trixie, testing, not "sid".'],
   ["up --nodes many", '--nodes is a number, not "many".'],
   ["down --nodes 3", '"down" takes no --nodes.'],

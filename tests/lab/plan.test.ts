@@ -38,6 +38,8 @@ test("an existing lab is compared only with the given options", () => {
   const there = planLab({ suite: "trixie", name: "mine", nodes: 2 });
   assert.equal(mismatch(there, {}), undefined);
   assert.equal(mismatch(there, { suite: "trixie", nodes: 2 }), undefined);
+  assert.equal(mismatch(there, { variant: "rhel" }), "it is not of the variant rhel");
+  assert.throws(() => planLab({ variant: "rhel" }), /needs the suite trixie/);
   assert.equal(mismatch(there, { suite: "bookworm" }), "its suite is trixie, and bookworm was requested");
   assert.equal(mismatch(there, { nodes: 3 }), "its number of nodes is 2, and 3 was requested");
 });
