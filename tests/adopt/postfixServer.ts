@@ -52,6 +52,7 @@ function fakeServer({ main = "", master = "", files, audits, isDebian = true, li
         listeners,
       }),
     files: (paths) => Promise.resolve(paths.map((path) => toServerFile(all[path]))),
+    surroundings: () => Promise.resolve({ accounts: {}, authorities: {}, hosts: {}, mailboxOwners: [] }),
     audit: (tables) => Promise.resolve(tables.map(({ path }) => audits?.[path] ?? { state: "current", findings: [] })),
   };
 }

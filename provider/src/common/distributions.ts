@@ -37,6 +37,8 @@ export interface Distribution {
   readonly authorityFolders: readonly [string, ...string[]];
   /** Where an administrator adds authorities, before `updateAuthoritiesCommand`. */
   readonly localAuthorityFolders: readonly [string, ...string[]];
+  /** The patterns of the files in which the package has the public authorities. */
+  readonly publicAuthorities: readonly string[];
   readonly updateAuthoritiesCommand: string;
   /** The self-signed certificate that a package makes on each machine. */
   readonly placeholder: { readonly certificate: string; readonly key: string };

@@ -52,6 +52,11 @@ const remedy = inlineRemedy(
   (lint) => `: ${lint} shows how. Declare it in "postfix", or accept it with "verifySync: false"`,
 );
 
+const outsideRemedy = inlineRemedy(
+  ["pulumi-pacemaker lint"],
+  (lint) => `: ${lint} shows what to add on each node. To accept it, set "verifySync: false"`,
+);
+
 /**
  * Returns one remark for the nodes that differ alike. It has no values, because without the stack's state it is not
  * known which of them are secret.
@@ -72,7 +77,9 @@ export function diagnoseDifferingNodes(
   return [
     ...[...nodesBySubjects].map(([subjects, nodes]): Diagnostic => {
       const text = `Postfix on ${joinWithAnd(nodes)} differs from the active ${active} in ${subjects}`;
-      return { code: "postfix-differs", subject: service, nodes, text: printable(session, text), remedy };
+      const isOutside = differences.every((one) => one.isOutside ?? !one.nodes.includes(nodes[0]!));
+      const advice = isOutside ? outsideRemedy : remedy;
+      return { code: "postfix-differs", subject: service, nodes, text: printable(session, text), remedy: advice };
     }),
     ...[...unread].map(([node, reason]): Diagnostic => {
       const text = `Postfix on ${node} could not be compared with the other nodes: ${reason}`;

@@ -3,9 +3,10 @@ import { isOwnFile, isParameterOfReleases, isServiceOfReleases } from "./debianR
 import { findDifferingParameters } from "./mainCf";
 import { isSameFile, isSameParameter, isSameService } from "./sameValue";
 import { describeFile, describeParameter, describeService, findSecretParameters } from "./setupTexts";
+import { listSurroundingAspects } from "./surroundingAspects";
 import type { PerNodeValues, PostfixSetup } from "./sync";
 
-/** One parameter, service, file or package in which the nodes differ. */
+/** One parameter, service, file, package, account, authority or next hop in which the nodes differ. */
 export interface SetupDifference {
   /** What differs, in words that contain no value. */
   readonly subject: string;
@@ -13,6 +14,8 @@ export interface SetupDifference {
   readonly nodes: readonly string[];
   /** A line that lists each value with the nodes that have it. The caller must mask the declared secrets. */
   readonly text: string;
+  /** Set if no input of the program ends the difference. `text` then says what does. */
+  readonly isOutside?: true;
 }
 
 export interface ComparisonOptions {
@@ -27,6 +30,8 @@ interface Aspect {
   readonly subject: string;
   /** The start of its line, if that is more than the subject. */
   readonly heading?: string;
+  /** The end of its line, for something outside of Postfix. */
+  readonly advice?: string;
   /** Whether a node takes part. By default all do. */
   readonly concerns?: (setup: PostfixSetup) => boolean;
   readonly isSame: (a: PostfixSetup, b: PostfixSetup) => boolean;
@@ -40,7 +45,8 @@ export function findSetupDifferences(setups: Setups, options: ComparisonOptions 
   const sorted = [...setups.keys()].sort();
   const { reference = sorted[0] } = options;
   const nodes = [...sorted.filter((node) => node === reference), ...sorted.filter((node) => node !== reference)];
-  return listAspects(setups, options.perNode).flatMap(({ subject, heading = subject, concerns, isSame, describe }) => {
+  return listAspects(setups, options.perNode).flatMap((aspect) => {
+    const { subject, heading = subject, advice, concerns, isSame, describe } = aspect;
     const groups: { readonly setup: PostfixSetup; readonly nodes: string[] }[] = [];
     for (const node of nodes) {
       const setup = setups.get(node)!;
@@ -56,7 +62,8 @@ export function findSetupDifferences(setups: Setups, options: ComparisonOptions 
     );
     const others = groups.slice(1).flatMap((one) => one.nodes);
     const isReferenceIn = groups[0]!.nodes.includes(reference!);
-    return [{ subject, nodes: isReferenceIn ? others.sort() : [], text: `${heading}: ${values.join("; ")}` }];
+    const found = { subject, nodes: isReferenceIn ? others.sort() : [], text: `${heading}: ${values.join("; ")}` };
+    return [advice === undefined ? found : { ...found, text: `${found.text}. ${advice}`, isOutside: true as const }];
   });
 }
 
@@ -96,7 +103,7 @@ function listAspects(setups: Setups, perNode: PerNodeValues | undefined): Aspect
     isSame: (a, b) => a.needs[what]!.isMet === b.needs[what]!.isMet,
     describe: (setup) => (setup.needs[what]!.isMet ? "installed" : "missing"),
   }));
-  return [...parameters, ...services, ...files, ...needs];
+  return [...parameters, ...services, ...files, ...needs, ...listSurroundingAspects(all)];
 }
 
 /**

@@ -5,6 +5,7 @@ import { programOf } from "../python/program";
 import { findConfigFolderCommand } from "./instance";
 import type { MainChanges } from "./mainCf";
 import type { MasterChanges } from "./masterCf";
+import type { Surroundings } from "./surroundings";
 import { listParameters } from "./textFormats";
 
 /** The Postfix version, settings and referenced files of one node, as the module postfix.setup prints them. */
@@ -24,6 +25,7 @@ export interface PostfixSetup {
   readonly files: Readonly<Record<string, SetupFile | null>>;
   /** What the configuration needs on the node, keyed by words such as "the package postfix-pcre". */
   readonly needs: Readonly<Record<string, { readonly setting: string; readonly isMet: boolean }>>;
+  readonly surroundings?: Surroundings;
   /** Whether the node has the self-signed certificate of Debian's package ssl-cert. */
   readonly hasSnakeoil: boolean;
   /** The last rollout of each `PostfixConfiguration` of this instance. */

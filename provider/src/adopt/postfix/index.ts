@@ -8,6 +8,7 @@ import { findSecretSettings } from "./secrets";
 import type { Server } from "./server";
 import { describeServers } from "./servers";
 import { declareSettings, type DeclaredSettings } from "./settings";
+import { describeSurroundings } from "./surroundings";
 
 export interface AdoptedPostfix extends DeclaredSettings {
   readonly version: string;
@@ -43,6 +44,7 @@ export async function adoptPostfix(server: Server): Promise<AdoptedPostfix> {
     notes: [
       ...describeServers(settings, named),
       ...(await describeNeeds(server, settings, named, files)),
+      ...describeSurroundings(await server.surroundings()),
       ...carried.notes,
       ...describeMoves(carried.files, moves, settings, configuration),
       ...declared.notes,

@@ -5,6 +5,8 @@ import { pythonCommand } from "../../common/python";
 import { parseMainCf } from "../../postfix/mainCf";
 import { auditTablesCommand, type ToolTable } from "../../postfix/maps";
 import { parseMasterCf } from "../../postfix/masterCf";
+import type { Surroundings } from "../../postfix/surroundings";
+import { programOf } from "../../python/program";
 import type { Host } from "../../ssh/exec";
 
 export const configFolder = "/etc/postfix";
@@ -68,11 +70,18 @@ export interface ReadLimits {
   readonly total: number;
 }
 
+export interface ServerSurroundings extends Surroundings {
+  /** The accounts that have a mailbox with content. */
+  readonly mailboxOwners: readonly string[];
+}
+
 /** What `adopt` asks a server. Each list of answers has the order of the question. */
 export interface Server {
   settings(): Promise<ServerSettings>;
   files(paths: readonly string[], limits: ReadLimits): Promise<ServerFile[]>;
   audit(tables: readonly ToolTable[]): Promise<TableAudit[]>;
+  /** Undefined if they cannot be read. */
+  surroundings(): Promise<ServerSurroundings | undefined>;
 }
 
 type SettingsReply =
@@ -90,6 +99,10 @@ export function serverOverSsh(host: Host): Server {
       return files.map((file) => ({ ...file, content: Buffer.from(file.content ?? "", "base64") }) as ServerFile);
     },
     audit: (tables) => ask(host, auditTablesCommand(configFolder, tables)),
+    surroundings() {
+      const program = programOf("postfix.surroundings", host, [configFolder]);
+      return ask<ServerSurroundings>(host, pythonCommand("-"), program).catch(() => undefined);
+    },
   };
 }
 

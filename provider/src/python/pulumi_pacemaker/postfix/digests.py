@@ -87,6 +87,8 @@ class Digester:
         self.own_name = re.compile(own_name, re.IGNORECASE)
         self.declared = declared
         self.tools_folder = tools_folder
+        # The entries of the built tables that were listed, by path.
+        self.built: Dict[str, List[str]] = {}
 
     def digest_all(self, uses: Sequence[Use]) -> Dict[str, Optional[Digests]]:
         """Returns a SetupFile (postfix/sync.ts) for each of the files, and for those that they name."""
@@ -119,6 +121,7 @@ class Digester:
             digests["certificates"] = CERTIFICATE.findall(text)[:1]
         entries = self.built_entries(use)
         if entries is not None:
+            self.built[path] = entries
             digests["built"] = self.of_entries(entries, kind)
         return digests, text
 

@@ -16,6 +16,8 @@ from pulumi_pacemaker.postfix.digests import Digester, Use, is_missing, named_us
 from pulumi_pacemaker.postfix.instance import last_line
 from pulumi_pacemaker.postfix.packages import cyrus_users, find_needs
 from pulumi_pacemaker.postfix.planned import read_text, write_copy, write_lines
+from pulumi_pacemaker.postfix.routing import Routing
+from pulumi_pacemaker.postfix.surroundings import find_surroundings
 
 SNAKEOIL = "/etc/ssl/certs/ssl-cert-snakeoil.pem"
 # Stands in for the value of mynetworks, which has to be overridden.
@@ -87,6 +89,8 @@ def read_setup(request: Dict[str, Any], scratch: str) -> Dict[str, object]:
     uses = named_uses(settings, [name for name in request["listParameters"] if name != "myorigin"])
     if "smtpd" in cyrus_users(settings):
         uses.append(Use(f"{folder}/sasl/smtpd.conf", "texthash"))
+    digester = Digester(own_name_pattern(names), declared, scratch)
+    files = digester.digest_all(uses)
     return {
         "version": effective.get("mail_version", ""),
         "names": names,
@@ -94,7 +98,8 @@ def read_setup(request: Dict[str, Any], scratch: str) -> Dict[str, object]:
         "effective": effective,
         "indirect": read_indirect(effective, declared),
         "master": master,
-        "files": Digester(own_name_pattern(names), declared, scratch).digest_all(uses),
+        "files": files,
+        "surroundings": find_surroundings(Routing(effective, list(master.values()), declared, digester.built), names),
         "needs": find_needs(settings, master, postconf(scratch, "-m"), declared),
         "hasSnakeoil": not is_missing(SNAKEOIL),
         "rollouts": list(read_rollouts(request["records"], folder)),

@@ -55,7 +55,9 @@ export async function assertSamePostfix(session: ClusterSession, service: Servic
   throw refusedChange(
     `${service.resourceId}: ${others.join(", ")} would treat mail differently from ${servingNode}, which serves now, even with the declared ` +
       `settings:\n${listDifferences(session, differences)}\n` +
-      `Declare these in the "postfix" input, which "pulumi-pacemaker adopt --postfix HOST" writes. ` +
+      (differences.every(({ isOutside }) => isOutside)
+        ? ""
+        : `Declare these in the "postfix" input, which "pulumi-pacemaker adopt --postfix HOST" writes. `) +
       `To accept the differences, set "verifySync: false".`,
   );
 }
