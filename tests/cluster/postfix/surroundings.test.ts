@@ -66,7 +66,7 @@ test("the accounts that get mail are listed and compared", needsRoot, async (t) 
 test("the authorities are listed and compared where Postfix verifies", needsRoot, async (t) => {
   const { old, fresh, differences } = await twoMachines(t);
   const verify = { main: { smtp_tls_security_level: "verify" } };
-  // Each release lacks a public authority of the other.
+  // The releases may differ in their public authorities.
   await old.sh("sed -i '0,/^mozilla/s//!mozilla/' /etc/ca-certificates.conf");
   const path = "/usr/local/share/ca-certificates/company.crt";
   const pem = await old.sh(`openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout /dev/null \
