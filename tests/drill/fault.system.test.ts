@@ -110,3 +110,16 @@ test("no fault outlives its drill, even if the inject script runs during or afte
   assert.deepEqual(after("sh ./make"), ["off", "on", "off"]);
   assert.deepEqual(after("sh ./next"), ["off", "on", "off", "off", "on"]);
 });
+
+for (const [tool, advice] of [
+  ["apt-get", "run apt-get install nftables"],
+  ["dnf", "run dnf install nftables"],
+  ["zypper", "install the package nftables"],
+] as const)
+  test(`a cut on a node with ${tool} and without nft says: ${advice}`, (t) => {
+    const lines = injectFaultScript("cut", { node: "node-01" }, "1", 60).split("\n");
+    const check = lines.find((line) => line.includes("nft is not installed"))!;
+    const env = { PATH: newTools(t, { [tool]: "" }) };
+    const { stderr, status } = spawnSync("/bin/sh", ["-ec", check], { env, encoding: "utf8" });
+    assert.deepEqual([status, stderr], [5, `nft is not installed: ${advice}\n`]);
+  });

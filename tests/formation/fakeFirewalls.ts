@@ -1,13 +1,8 @@
 /** Machines in memory that answer firewall.sh, ports.py, and the actions of node.sh and inspect.sh that these need. */
 import { isIP } from "node:net";
-import { join } from "node:path";
-import { toBase64, type Machine } from "../../provider/src/cluster/machines/scripts";
-import { readNodeScript } from "../../provider/src/common/nodeScripts";
+import { machineScript, toBase64, type Machine } from "../../provider/src/cluster/machines/scripts";
 import type { ExecResult, Host } from "../../provider/src/ssh/exec";
-import { REPO } from "../../harness/places";
 import { factsOf } from "./support";
-
-const scriptOf = (name: string): string => readNodeScript(join(REPO, "provider/src/cluster/machines"), name);
 
 interface Probe {
   udp: [source: string, destination: string, port: number, isOutgoing: boolean][];
@@ -53,10 +48,10 @@ export class FakeMachine implements Machine {
   private exec(argv: readonly string[]): ExecResult {
     const [, , script, , action = "", ...args] = argv;
     const print = (lines: readonly string[]): ExecResult => ({ code: 0, stdout: lines.join("\n"), stderr: "" });
-    if (script === scriptOf("firewall.sh")) return print(this.firewall(action, args));
-    if (script === scriptOf("inspect.sh")) return print(this.conf ? [`conf ${toBase64(this.conf)}`] : []);
-    if (script === scriptOf("node.sh") && action === "resolve") return print(this.names[args[0]!] ?? []);
-    if (argv.includes(scriptOf("ports.py"))) return print([this.probe(JSON.parse(argv.at(-1)!) as Probe)]);
+    if (script === machineScript("firewall.sh")) return print(this.firewall(action, args));
+    if (script === machineScript("inspect.sh")) return print(this.conf ? [`conf ${toBase64(this.conf)}`] : []);
+    if (script === machineScript("node.sh") && action === "resolve") return print(this.names[args[0]!] ?? []);
+    if (argv.includes(machineScript("ports.py"))) return print([this.probe(JSON.parse(argv.at(-1)!) as Probe)]);
     if (script?.startsWith("command -v")) return { ...print([]), code: this.hasPython ? 0 : 1 };
     throw new Error(`The machine does not know the command ${argv.join(" ")}`);
   }

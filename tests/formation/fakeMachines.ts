@@ -1,19 +1,14 @@
 /** Machines in memory that answer inspect.sh and node.sh. They keep their files and units, and record their actions. */
 import { newCluster } from "../resources/fakeSsh";
-import { join } from "node:path";
-import { toBase64 } from "../../provider/src/cluster/machines/scripts";
-import { readNodeScript } from "../../provider/src/common/nodeScripts";
+import { machineScript, toBase64 } from "../../provider/src/cluster/machines/scripts";
 import { CorosyncConf } from "../../provider/src/model/corosync/conf";
 import type { ClusterRequest } from "../../provider/src/operations/formation/survey";
 import type { ClusterSpec } from "../../provider/src/plan/formation/spec";
-import { REPO } from "../../harness/places";
 import { sessionFor, startRun } from "../support/deployment";
 import { quorumtoolOn } from "../support/quorumtool";
 import { confOf } from "./support";
 
 export const urn = "urn:pulumi:test::mail::pacemaker:index:Cluster::mail";
-
-const scriptOf = (name: string) => readNodeScript(join(REPO, "provider/src/cluster/machines"), name);
 
 const packages = [
   "pacemaker",
@@ -135,7 +130,7 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
     machine.active.add("corosync").add("pacemaker");
   }
   const actions: { node: string; action: string; isInMaintenance: boolean }[] = [];
-  const [inspectScript, actionScript] = [scriptOf("inspect.sh"), scriptOf("node.sh")];
+  const [inspectScript, actionScript] = [machineScript("inspect.sh"), machineScript("node.sh")];
   const printed = (stdout: string) => ({ code: 0, stdout, stderr: "" });
   for (const [index, node] of cluster.nodes.entries()) {
     const machine = machines[index]!;
@@ -152,7 +147,7 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
         const output = machine.run(words, String(options?.stdin ?? ""));
         return output === undefined ? { code: 1, stdout: "", stderr: "corosync has ended" } : printed(output);
       }
-      if (script === scriptOf("watchdog.sh")) {
+      if (script === machineScript("watchdog.sh")) {
         if (words[0] === "inspect") return printed(machine.watchdog);
         if (words[0] === "rejoin") {
           machine.rejoinWait = words[1];
@@ -170,7 +165,7 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
         return printed("");
       }
       if (script?.includes("uname -n && ip")) return printed(machine.report());
-      if (script === scriptOf("firewall.sh")) return printed("");
+      if (script === machineScript("firewall.sh")) return printed("");
       if (program?.endsWith("crm_node") && option === "--list") return printed("");
       if (script?.startsWith("command -v")) return { code: 1, stdout: "", stderr: "" };
       if (script?.includes("queue_directory")) return printed("folder /etc/postfix\nnow 1000\ndeferred 1\nend\n");

@@ -31,15 +31,6 @@ test("nodes that differ only in their host names have no differences", () => {
   assert.deepEqual(found(), []);
 });
 
-test("Debian's placeholder certificate may differ, but not be missing", () => {
-  const path = "/etc/ssl/certs/ssl-cert-snakeoil.pem";
-  const own = (digit: string) => ({ files: { [path]: { source: [digit] } } });
-  assert.deepEqual(found(own("1"), own("2"), own("3")), []);
-  assert.deepEqual(found(own("1"), own("2"), { files: { [path]: null } }), [
-    `${path}: one content on node-01, node-02; nothing on node-03`,
-  ]);
-});
-
 test("differences are reported per parameter, service and file, with the nodes, and the version is none", () => {
   const { main } = setup("node-02");
   assert.deepEqual(

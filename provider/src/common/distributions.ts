@@ -6,6 +6,7 @@
  */
 import { join } from "node:path";
 import { readNodeScript } from "./nodeScripts";
+import { quoteArgv } from "./quote";
 
 /** One family of distributions. Debian includes Ubuntu, and RHEL includes its rebuilds and Fedora. */
 export interface Distribution {
@@ -41,7 +42,12 @@ export interface Distribution {
   readonly publicAuthorities: readonly string[];
   readonly updateAuthoritiesCommand: string;
   /** The self-signed certificate that a package makes on each machine. */
-  readonly placeholder: { readonly certificate: string; readonly key: string };
+  readonly placeholder: {
+    readonly certificate: string;
+    readonly key: string;
+    /** A part of its subject. Null if the file's name says what it is, so that any self-signed one counts. */
+    readonly subject: string | null;
+  };
   readonly postfixDaemonFolder: string;
   /** The script that fills Postfix's chroot jail. */
   readonly jailScript: string | null;
@@ -63,4 +69,19 @@ export const distributions: readonly Distribution[] = [debian, rhel];
 /** Returns the values that any family has, each once. */
 export function ofAnyDistribution(select: (family: Distribution) => string | readonly string[] | null): string[] {
   return [...new Set(distributions.flatMap((family) => select(family) ?? []))];
+}
+
+export const isAuthorityBundle = (path: string): boolean =>
+  distributions.some(({ authorityBundles }) => authorityBundles.includes(path));
+
+/** Returns the package of a table type. All families that have one give it the same name. */
+export const tablePackage = (type: string): string =>
+  ofAnyDistribution(({ tablePackages }) => tablePackages[type] ?? null)[0] ?? `postfix-${type}`;
+
+/** Returns a shell command that prints the value of the machine's own family, or `otherwise` if it has none. */
+export function printOwnValue(select: (family: Distribution) => string, otherwise: string): string {
+  const branches = distributions.map(
+    (family) => `command -v ${family.packageTool} >/dev/null; then echo ${quoteArgv([select(family)])}`,
+  );
+  return `if ${branches.join("; elif ")}; else echo ${quoteArgv([otherwise])}; fi`;
 }

@@ -1,7 +1,8 @@
 /**
  * Builds the commands that start Python on a node. Scripts must work on Python 3.6, the version in RHEL 8. RHEL 8 may
- * have no `python3`, because its pcs uses /usr/libexec/platform-python.
+ * have no `python3`, because its pcs uses platform-python.
  */
+import { ofAnyDistribution } from "./distributions";
 
 /**
  * A shell command that prints the path of the node's Python. It tries the interpreter in the shebang line of pcs, then
@@ -9,7 +10,7 @@
  * names the missing program.
  */
 export const findPython = [
-  `for one in $(sed -n '1s/^#!//p' "$(PATH=$PATH:/usr/sbin:/sbin; command -v pcs)" 2>/dev/null) python3 /usr/libexec/platform-python`,
+  `for one in $(sed -n '1s/^#!//p' "$(PATH=$PATH:/usr/sbin:/sbin; command -v pcs)" 2>/dev/null) python3 ${ofAnyDistribution(({ systemPython }) => systemPython).join(" ")}`,
   `do case \${one##*/} in *python*) command -v "$one" && exit ;; esac`,
   "done",
   "echo python3",

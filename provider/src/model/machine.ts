@@ -1,4 +1,5 @@
 /** Parses what cluster/machines/inspect.sh reports about a machine, which may or may not be a cluster node. */
+import { distributions, rhel } from "../common/distributions";
 import { parseSbdSettings, type SbdSettings } from "./watchdog";
 
 export const versionedPrograms = ["pacemaker", "corosync", "pcs"] as const;
@@ -96,6 +97,6 @@ export function parseMachineFacts(output: string, startedAt: number, endedAt: nu
 
 /** The packages of a cluster node. */
 export function stackPackages({ packageManager }: MachineFacts): string[] {
-  const tools = packageManager === "apt" ? ["pacemaker-cli-utils"] : [];
-  return [...versionedPrograms, "resource-agents", ...tools];
+  const family = distributions.find((one) => one.packageManager === packageManager) ?? rhel;
+  return [...versionedPrograms, ...family.clusterPackages];
 }

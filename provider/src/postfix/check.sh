@@ -1,4 +1,5 @@
 # check.sh FOLDER NAME...: whether a configuration can work on this node. NAMEs are the parameters that were declared.
+# check.ts sets `bundles` to the paths at which the distributions have their authorities.
 folder=$1 bad=0
 shift
 # A message of ours is not censored: `ownWords` in model/files.ts.
@@ -15,6 +16,17 @@ for name in $({ unused -c "$folder" -o mynetworks=; unused -c "$folder.check"; }
     bad=1
     ;;
   esac
+done
+# Without its bundle of authorities, Postfix turns TLS off. No package and no rollout makes another distribution's folder.
+for name; do
+  case $name in *_CAfile) path=$(/usr/sbin/postconf -c "$folder.check" -hx "$name" 2>/dev/null) ;; *) continue ;; esac
+  case " $bundles " in *" $path "*) [ ! -d "${path%/*}" ] || continue ;; *) continue ;; esac
+  for own in $bundles; do
+    [ -f "$own" ] || continue
+    say "$name names $path, but this node has its authorities in $own: set it to that"
+    bad=1
+    break
+  done
 done
 if ! words=$(/usr/sbin/postconf -c "$folder.check" -M 2>&1); then
   printf '%s\n' "$words"

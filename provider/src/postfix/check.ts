@@ -1,4 +1,5 @@
 /** Provides the shell script that validates a Postfix configuration on a node. */
+import { ofAnyDistribution } from "../common/distributions";
 import { runPython } from "../common/python";
 import { readNodeScript } from "../common/nodeScripts";
 
@@ -7,4 +8,4 @@ import { readNodeScript } from "../common/nodeScripts";
  * directory and the names of the declared parameters.
  */
 export const postfixCheckScript = (): string =>
-  `run_python() { ${runPython} "$@"; }\n${readNodeScript(__dirname, "check.sh")}`;
+  `run_python() { ${runPython} "$@"; }\nbundles="${ofAnyDistribution(({ authorityBundles }) => authorityBundles).join(" ")}"\n${readNodeScript(__dirname, "check.sh")}`;

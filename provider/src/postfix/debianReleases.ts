@@ -1,10 +1,10 @@
 /** What the Postfix packages of Debian 12 and 13 install differently. A value that somebody has changed is not covered. */
+import { debian } from "../common/distributions";
 import type { PostfixSetup } from "./sync";
 
-const caFolder = "/etc/ssl/certs";
-const caBundle = "/etc/ssl/certs/ca-certificates.crt";
-const snakeoilCertificate = "/etc/ssl/certs/ssl-cert-snakeoil.pem";
-const snakeoilKey = "/etc/ssl/private/ssl-cert-snakeoil.key";
+const [caFolder] = debian.authorityFolders;
+const [caBundle] = debian.authorityBundles;
+const { certificate: snakeoilCertificate, key: snakeoilKey } = debian.placeholder;
 
 /** The values of Debian 12 and of Debian 13. Undefined means that main.cf does not set the parameter. */
 const installedValues: Readonly<Record<string, readonly (string | undefined)[]>> = {
@@ -85,13 +85,4 @@ export function isServiceOfReleases(key: string, a: PostfixSetup, b: PostfixSetu
         ),
     )
   );
-}
-
-/**
- * Whether each machine has a content of its own in the file, so that only its absence is a difference: Debian's
- * self-signed certificate, the authorities of its release, and generated Diffie-Hellman parameters.
- */
-export function isOwnFile(path: string, { effective }: PostfixSetup): boolean {
-  const { smtpd_tls_dh512_param_file: dh512, smtpd_tls_dh1024_param_file: dh1024 } = effective;
-  return [snakeoilCertificate, snakeoilKey, caBundle, dh512, dh1024].includes(path);
 }

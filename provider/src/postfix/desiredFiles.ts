@@ -1,4 +1,5 @@
 /** Computes the files that a node must have, from the declared Postfix configuration and the node's current files. */
+import { tablePackage } from "../common/distributions";
 import { PacemakerError, refusedChange } from "../common/errors";
 import type { ObservedFiles, DesiredFile } from "../model/files";
 import { findIneffectiveParameters, type EffectiveSettings } from "./effective";
@@ -110,7 +111,7 @@ export function declaredPostfixFiles(declared: DeclaredPostfix): DesiredFile[] {
 const remedyForMissingType = (type: string): string =>
   ["btree", "cdb", "dbm", "hash", "lmdb", "sdbm"].includes(type)
     ? `Write "$default_database_type:..." to use each node's default type.`
-    : `Install the package postfix-${type} there.`;
+    : `Install the package ${tablePackage(type)} there.`;
 
 /**
  * Returns the files that a node must have, with the steps that build and check the lookup tables. main.cf and master.cf

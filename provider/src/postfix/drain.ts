@@ -1,4 +1,5 @@
 /** The shell scripts of a drain, which delivers the mail queue of a stopped Postfix, and the parser of their output. */
+import { debian } from "../common/distributions";
 import { shellLibrary } from "../python/program";
 import { quoteArgv } from "../common/quote";
 import { scaleLimit, type TimeoutScale } from "../common/timeoutFactor";
@@ -21,6 +22,7 @@ function preambleOf(instance: string, own: Variables): string {
     DRAIN: drainUnit(instance),
     MASTER: `${drainUnit(instance)}:master.service`,
     FOLDER: `/run/${drainUnit(instance)}`,
+    JAIL_SCRIPT: debian.jailScript!,
     ...own,
   };
   return [

@@ -1,4 +1,5 @@
 /** The types of Postfix lookup tables (maps), and the commands that build, check and compare tables on a node. */
+import { tablePackage } from "../common/distributions";
 import { refusedChange } from "../common/errors";
 import type { FileBuild, DesiredFile } from "../model/files";
 import { runPython } from "../common/python";
@@ -89,7 +90,7 @@ export function planTableBuild(
   if (!node.types.includes(type))
     throw refusedChange(
       `${resource}: the map ${file.path} has the type "${type}", but Postfix on ${node.name} supports only ` +
-        `${node.types.join(", ")}. Install the package postfix-${type} there, or choose another type.`,
+        `${node.types.join(", ")}. Install the package ${tablePackage(type)} there, or choose another type.`,
     );
   const extension = extensionByType[type];
   if (extension === undefined) return undefined;

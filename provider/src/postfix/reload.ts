@@ -1,4 +1,5 @@
 /** The commands that make a running Postfix use new files. */
+import { debian } from "../common/distributions";
 import type { TimeoutScale } from "../common/timeoutFactor";
 import { ownWords } from "../model/files";
 import { postfixConfigFolder } from "./instance";
@@ -19,7 +20,7 @@ exit 1`;
  * from 3.9.1-4 on, only "postfix check" may run it. The arguments after the third are a command that follows the reload.
  */
 const reloadScript = `/usr/sbin/postfix -c "$1" status >/dev/null 2>&1 || exit 0
-fresh=/usr/lib/postfix/configure-instance.sh
+fresh=${debian.jailScript}
 if [ -x "$fresh" ]; then
   if grep -q "internal script" "$fresh"; then /usr/sbin/postfix -c "$1" check || exit; else "$fresh" "$2" || exit; fi
 fi

@@ -1,6 +1,7 @@
 /** Compares the Postfix of the nodes. Previews, the refusal of a first update, `lint` and `explain` all use this. */
-import { isOwnFile, isParameterOfReleases, isServiceOfReleases } from "./debianReleases";
+import { isParameterOfReleases, isServiceOfReleases } from "./debianReleases";
 import { findDifferingParameters } from "./mainCf";
+import { isOwnFile } from "./ownFiles";
 import { isSameFile, isSameParameter, isSameService } from "./sameValue";
 import { describeFile, describeParameter, describeService, findSecretParameters } from "./setupTexts";
 import { listSurroundingAspects } from "./surroundingAspects";
@@ -94,7 +95,8 @@ function listAspects(setups: Setups, perNode: PerNodeValues | undefined): Aspect
   const files = keysOf("files").map((path): Aspect => ({
     subject: path,
     concerns: (setup) => path in setup.files,
-    isSame: (a, b) => (isOwnFile(path, a) ? !a.files[path] === !b.files[path] : isSameFile(path, a, b)),
+    isSame: (a, b) =>
+      isOwnFile(path, a) && isOwnFile(path, b) ? !a.files[path] === !b.files[path] : isSameFile(path, a, b),
     describe: (setup, earlier) => describeFile(path, setup, !earlier.some((one) => one.files[path])),
   }));
   const needs = keysOf("needs").map((what): Aspect => ({

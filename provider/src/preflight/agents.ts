@@ -3,6 +3,7 @@ import type { ClusterReader } from "../cluster/cibReader";
 import type { ClusterNode } from "../cluster/nodes/clusterNode";
 import type { NodeClient } from "../cluster/nodes/nodeSet";
 import type { Observation } from "../cluster/observation";
+import { debian } from "../common/distributions";
 import { refusedChange } from "../common/errors";
 import { parseAgentValidation, type AgentValidation } from "../model/agent";
 import type { Cib } from "../model/cib";
@@ -12,6 +13,8 @@ import { indent } from "../common/reporter";
 import { queryNodes } from "../cluster/nodes/onEach";
 import { withPrintable } from "../common/toolOutput";
 import { crmResource } from "../cluster/cleanUp";
+
+const installAdvice = `Install the agent there (it is in the package resource-agents, or on Ubuntu in ${debian.splitPackages["resource-agents"]!.join(" or ")})`;
 
 /** An OCF resource agent and the options to validate. */
 export interface AgentValidationRequest {
@@ -51,7 +54,7 @@ export async function assertAgentAcceptsOptions(
       `${resource}: the agent ocf:${provider}:${type} would not be able to start it on ` +
         `${failures.map(([node]) => node).join(", ")}:\n` +
         failures.map(([node, validation]) => indent(`${node}: ${describeValidationFailure(validation!)}`)).join("\n") +
-        `\n${failures.some(([, validation]) => validation!.isMissing) ? "Install the agent there (it is in the package resource-agents, or on Ubuntu in resource-agents-base or -extra)" : remedy}, ` +
+        `\n${failures.some(([, validation]) => validation!.isMissing) ? installAdvice : remedy}, ` +
         `or ban the resource from these nodes ("pcs constraint location ${pcsResourceSelector(placement, group ?? resource)} avoids NODE").`,
     );
   warnOfUncheckedNodes(session, resource, uncheckedNodes);

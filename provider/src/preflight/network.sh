@@ -28,9 +28,9 @@ addresses_in() {
   done
 }
 
-addresses_in configured /etc/network/interfaces /etc/network/interfaces.d/* /etc/netplan/*.yaml \
-  /etc/systemd/network/*.network /etc/systemd/network/*.network.d/*.conf \
-  /etc/NetworkManager/system-connections/* /etc/sysconfig/network-scripts/ifcfg-*
+# shellcheck disable=SC2086 # The caller sets this to a list of patterns.
+addresses_in configured ${network_files:?} /etc/systemd/network/*.network /etc/systemd/network/*.network.d/*.conf \
+  /etc/NetworkManager/system-connections/*
 main=/etc/keepalived/keepalived.conf
 if [ -e "$main" ] && { systemctl is-active --quiet keepalived || systemctl is-enabled --quiet keepalived; } 2>/dev/null; then
   [ -r "$main" ] || echo "keepalived ? $main"

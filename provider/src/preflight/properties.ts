@@ -2,6 +2,7 @@
 import type { ClusterReader } from "../cluster/cibReader";
 import type { ClusterNode } from "../cluster/nodes/clusterNode";
 import type { Observation } from "../cluster/observation";
+import { ofAnyDistribution } from "../common/distributions";
 import { refusedChange } from "../common/errors";
 import { expectedOptionValue, parseClusterOptionMetadata, type AgentMetadata } from "../model/metadata";
 import { propertySets, unconditionalValues } from "../model/settings";
@@ -14,7 +15,7 @@ import { sameValue } from "../model/values";
 const listOptionsScript = [
   "/usr/sbin/crm_attribute --list-options=cluster --all --output-as=xml 2>/dev/null ||",
   "for daemon in schedulerd controld based; do",
-  "for folder in /usr/libexec/pacemaker /usr/lib/pacemaker; do",
+  `for folder in ${ofAnyDistribution(({ pacemakerDaemonFolder }) => pacemakerDaemonFolder).join(" ")}; do`,
   '[ -x "$folder/pacemaker-$daemon" ] && "$folder/pacemaker-$daemon" metadata;',
   "done; done; true",
 ].join(" ");

@@ -6,6 +6,7 @@ import type { ClusterNode } from "../cluster/nodes/clusterNode";
 import type { Observation } from "../cluster/observation";
 import type { Connection } from "../common/connection";
 import { withTimeoutFallback } from "../common/deferred";
+import { ofAnyDistribution } from "../common/distributions";
 import { PacemakerError } from "../common/errors";
 import { readNodeScript } from "../common/nodeScripts";
 import { scaleLimit } from "../common/timeoutFactor";
@@ -89,7 +90,8 @@ async function readNetworks(session: NodeClient, online: readonly string[]): Pro
 }
 
 async function readNetwork(clusterNode: ClusterNode): Promise<NodeNetwork> {
-  const argv = ["/bin/sh", "-c", readNodeScript(__dirname, "network.sh"), "network"];
+  const patterns = ofAnyDistribution(({ networkFiles }) => networkFiles).join(" ");
+  const argv = ["/bin/sh", "-c", `network_files="${patterns}"\n${readNodeScript(__dirname, "network.sh")}`, "network"];
   const { code, stdout, stderr } = await clusterNode.host.exec(argv, { reads: true, rights: "login" });
   if (code === 0) return parseToolOutput(clusterNode, "ip", stdout, parseNodeNetwork);
   throw new PacemakerError(

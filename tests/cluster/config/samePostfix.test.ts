@@ -83,7 +83,8 @@ onFileCluster(oneSuite("trixie"), "nodes whose Postfix differs", (lab) => {
 
   test("the preview names the package that SASL lacks", async (t) => {
     const project = await newProject(t);
-    const plugin = "$(echo /usr/lib/*/sasl2)/libplain.so";
+    // The default options forbid PLAIN.
+    const plugin = "$(echo /usr/lib/*/sasl2)/libcrammd5.so";
     await sh(lab(), "node-02", `touch ${plugin}`);
     t.after(() => sh(lab(), "node-02", `rm ${plugin}`));
     assert.match(

@@ -113,7 +113,7 @@ test("a relay that was made by hand is taken over only once all of it is declare
   const relaying = { relayhost: "[192.0.2.1]:587", mynetworks: "192.0.2.0/24" };
   const sasl = { smtp_sasl_auth_enable: "yes", smtp_sasl_password_maps: "hash:/etc/postfix/relay" };
   const settings = Object.entries({ ...relaying, ...sasl }).map(([name, value]) => `'${name}=${value}'`);
-  const installMechanism = "touch $(echo /usr/lib/*/sasl2)/libplain.so";
+  const installMechanism = "(cd /usr/lib/*/sasl2; touch libplain.so libcrammd5.so)";
   await relay.sh(`cd /etc/postfix; echo '[192.0.2.1]:587 me:canary' >relay; chmod 600 relay; postmap relay
     ${installMechanism}; echo 'submission inet n - y - - smtpd' >>master.cf; postconf -e ${settings.join(" ")}`);
   const contents = () => Promise.all(machines.map(({ sh }) => sh("cat /etc/postfix/m*.cf; ls /etc/postfix /tmp")));

@@ -1,12 +1,13 @@
 /** Decides which of the files that a configuration names go into the program, and says why the others do not. */
 import { isUtf8 } from "node:buffer";
 import { posix } from "node:path";
+import { debian, distributions, isAuthorityBundle } from "../../common/distributions";
 import { quoteArgv } from "../../common/quote";
 import { recoverText } from "../../common/textEncoding";
 import { normalizeMapText } from "../../postfix/mapText";
 import { builtTablePath, isBuiltType } from "../../postfix/maps";
 import { formatOfTableType } from "../../postfix/textFormats";
-import { certificateBundle, existingFolders, isSnakeoil } from "./debian";
+import { existingFolders, isSnakeoil } from "./debian";
 import { commentOutEntries } from "./fileText";
 import { readLimits, type NamedFile } from "./namedFiles";
 import { note, type Note } from "./note";
@@ -65,14 +66,29 @@ export function carryFiles(named: readonly NamedFile[]): { files: CarriedFile[];
 
 const declareAdvice = "Copy it to each node, or let the program read it from a file.";
 
+/** The program keeps the path, because the server may become a node, and the others may have its distribution. */
+function describeBundle(path: string): Note[] {
+  const advice = distributions
+    .filter(({ authorityBundles }) => !authorityBundles.includes(path))
+    .map(({ name, authorityBundles }) => `For nodes with ${name}, change it to ${authorityBundles[0]}.`);
+  return [
+    note("package", debian.packages.authorities, `It has ${path}.`),
+    ...(debian.authorityBundles.includes(path)
+      ? []
+      : [note("check", path, `It is not in the program, because each node updates its own. ${advice.join(" ")}`)]),
+  ];
+}
+
 /** Returns the notes for a file that stays out of the program, or undefined if it goes in. */
 function explainOmission({ path, references, found, text, table, isOnlyBuilt, audit }: NamedFile): Note[] | undefined {
   const missing = (why: string): Note[] => [note("missing", path, why)];
   const isSearched = references.every((reference) => reference.isSearched);
   const users = [...new Set(references.map(({ parameter }) => parameter))].join(", ");
   if (isSnakeoil(path))
-    return [note("package", "ssl-cert", "It makes the self-signed certificate, which differs on each node.")];
-  if (path === certificateBundle) return [note("package", "ca-certificates", `It has ${path}.`)];
+    return [
+      note("package", debian.packages.placeholder, "It makes the self-signed certificate, which differs on each node."),
+    ];
+  if (isAuthorityBundle(path)) return describeBundle(path);
   if (found.package && /^\/usr\//.test(path)) return [note("package", found.package, `It has ${path}.`)];
   const built = table && builtTablePath(table.type, path);
   const dump = `"${quoteArgv([table?.tool ?? "", "-s", `${table?.type}:${path}`])}"`;

@@ -1,4 +1,6 @@
 /** What a node has after Debian 12 or 13 has installed Postfix. */
+import { posix } from "node:path";
+import { debian } from "../../common/distributions";
 
 /** The parameters that the package sets, with any answer to its questions. */
 export const installedParameters: readonly string[] = (
@@ -26,23 +28,20 @@ export const layoutParameters: readonly string[] = (
   "readme_directory sample_directory sendmail_path shlib_directory"
 ).split(" ");
 
+const placeholderFiles = [debian.placeholder.certificate, debian.placeholder.key];
+const placeholderFolders = placeholderFiles.map((path) => posix.dirname(path));
+
 /** The folders into which a rollout can write. It creates none. */
 export const existingFolders: readonly string[] = [
   "/etc",
   "/etc/postfix",
   "/etc/postfix/sasl",
-  "/etc/ssl",
-  "/etc/ssl/certs",
-  "/etc/ssl/private",
+  ...placeholderFolders,
+  ...placeholderFolders.map((folder) => posix.dirname(folder)),
 ];
 
 export const existingAccounts: readonly string[] =
   "adm daemon list mail nobody nogroup postdrop postfix root sasl staff users uucp www-data".split(" ");
 
-/** The table types that have a package of their own, postfix-TYPE. */
-export const packagedTypes: readonly string[] = ["cdb", "ldap", "lmdb", "mongodb", "mysql", "pcre", "pgsql", "sqlite"];
-
 /** Whether the file is the self-signed certificate that the package ssl-cert makes on each machine, or its key. */
-export const isSnakeoil = (path: string): boolean => /^\/etc\/ssl\/\w+\/ssl-cert-snakeoil\.(pem|key)$/.test(path);
-
-export const certificateBundle = "/etc/ssl/certs/ca-certificates.crt";
+export const isSnakeoil = (path: string): boolean => placeholderFiles.includes(path);

@@ -1,7 +1,8 @@
 /** Reads every file that a configuration names, and has Postfix's own tools judge the tables among them. */
+import { isAuthorityBundle } from "../../common/distributions";
 import { chooseBuildTool } from "../../postfix/desiredTable";
 import { builtTablePath, isBuiltType, isTextType, type ToolTable } from "../../postfix/maps";
-import { certificateBundle, isSnakeoil } from "./debian";
+import { isSnakeoil } from "./debian";
 import { decodeFile } from "./fileText";
 import { findNestedReferences, findReferences, sniParameter, type Reference } from "./references";
 import type { Configuration, ReadLimits, Server, ServerFile, TableAudit } from "./server";
@@ -26,7 +27,7 @@ export interface NamedFile {
 }
 
 /** Whether each machine has a file of its own at this path, which must not be read. */
-export const isOwnToEachMachine = (path: string): boolean => isSnakeoil(path) || path === certificateBundle;
+export const isOwnToEachMachine = (path: string): boolean => isSnakeoil(path) || isAuthorityBundle(path);
 
 /** Returns the files in the order of their paths. */
 export async function readNamedFiles(server: Server, configuration: Configuration): Promise<NamedFile[]> {

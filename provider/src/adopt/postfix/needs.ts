@@ -1,6 +1,7 @@
 /** Finds the packages, programs, accounts and folders that a Postfix configuration needs on each node. */
+import { debian, ofAnyDistribution, rhel, type Distribution } from "../../common/distributions";
 import type { CarriedFile } from "./carriedFiles";
-import { existingAccounts, packagedTypes } from "./debian";
+import { existingAccounts } from "./debian";
 import { lookAtFiles, type NamedFile } from "./namedFiles";
 import { note, type Note } from "./note";
 import { usesCyrusServer, withoutComments } from "./references";
@@ -29,13 +30,19 @@ function describeTableTypes(scopes: readonly Scope[], named: readonly NamedFile[
     ...values.flatMap((value) => value.match(/(?<![^\s,:{!])[a-z]+(?=:\S)/g) ?? []),
     ...named.flatMap(({ references }) => references.map(({ type }) => type)),
   ];
-  return packagedTypes
-    .filter((type) => types.includes(type))
-    .map((type) => note("package", `postfix-${type}`, `It has the table type ${type}.`));
+  return Object.entries(debian.tablePackages)
+    .filter(([type]) => types.includes(type))
+    .map(([type, name]) => note("package", name, `It has the table type ${type}.`));
+}
+
+/** Returns the note for a package under Debian's name, with the name on RHEL if that differs. */
+function packageNote(select: (family: Distribution) => string, text: string): Note {
+  const [name, other] = [select(debian), select(rhel)];
+  return note("package", name, name === other ? text : `${text} On ${rhel.name}, the package is ${other}.`);
 }
 
 function describeSasl(scopes: readonly Scope[], named: readonly NamedFile[]): Note[] {
-  const modules = note("package", "libsasl2-modules", "It has the mechanisms of SASL.");
+  const modules = packageNote(({ saslPackages }) => saslPackages.plain, "It has the mechanisms of SASL.");
   const logsIn = (scope: Scope): boolean =>
     ["smtp", "lmtp"].some((one) => isEnabledIn(scope, `${one}_sasl_auth_enable`));
   if (!scopes.some(usesCyrusServer)) return scopes.some(logsIn) ? [modules] : [];
@@ -44,11 +51,12 @@ function describeSasl(scopes: readonly Scope[], named: readonly NamedFile[]): No
   if (/^pwcheck_method:.*saslauthd/m.test(text))
     return [
       modules,
-      note("package", "sasl2-bin", "It has the service saslauthd."),
+      packageNote(({ packages }) => packages.saslauthd, "It has the service saslauthd."),
       note("service", "saslauthd", "It checks the logins. Its configuration and its accounts are not in the program."),
     ];
   const plugin = /^auxprop_plugin:\s*(sql|ldap)/m.exec(text)?.[1];
-  if (plugin) return [modules, note("package", `libsasl2-modules-${plugin}`, "It looks up the logins of SASL.")];
+  const store = plugin === "sql" ? "saslSql" : "saslLdap";
+  if (plugin) return [modules, packageNote(({ packages }) => packages[store], "It looks up the logins of SASL.")];
   const database = /^sasldb_path:\s*(\/\S+)/m.exec(text)?.[1] ?? "/etc/sasldb2";
   const advice = "It has the logins of SASL, and is binary. Copy it to each node, into the chroot if smtpd has one.";
   return [modules, note("missing", database, advice)];
@@ -58,7 +66,10 @@ function describeFolders({ settings }: Scope, { defaults }: Configuration): Note
   return [...settings].flatMap(([name, folder]) => {
     if (!/_CApath$|^(queue|data|mail_spool)_directory$|^virtual_mailbox_base$/.test(name)) return [];
     if (!folder.startsWith("/") || folder === defaults.get(name)) return [];
-    if (/^\/etc\/ssl\/certs\/?$/.test(folder)) return [note("package", "ca-certificates", "It fills /etc/ssl/certs.")];
+    const system = ofAnyDistribution((family) => family.authorityFolders).find((one) =>
+      [one, `${one}/`].includes(folder),
+    );
+    if (system) return [packageNote(({ packages }) => packages.authorities, `It fills ${system}.`)];
     return [note("other", `the folder ${folder}`, `${name} names it. Its content is not in the program.`)];
   });
 }
@@ -121,8 +132,8 @@ function describeAccounts(accounts: readonly string[], reason: string): Note[] {
   return accounts
     .filter((name) => !existingAccounts.includes(name) && !/^\d+$/.test(name))
     .map((name) =>
-      name === "ssl-cert"
-        ? note("package", name, "It has the group ssl-cert.")
+      name === debian.packages.placeholder
+        ? note("package", name, `It has the group ${name}.`)
         : note("other", `the user or group ${name}`, reason),
     );
 }

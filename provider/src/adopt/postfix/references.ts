@@ -1,5 +1,6 @@
 /** Finds the files that a Postfix configuration names, also inside other files. */
 import { posix } from "node:path";
+import { ofAnyDistribution } from "../../common/distributions";
 import { parseMainCf } from "../../postfix/mainCf";
 import { findPaths, type TableUse } from "../../postfix/tableUses";
 import { formatOfTableType, formatOfUse, type TextFormat } from "../../postfix/textFormats";
@@ -44,7 +45,8 @@ function referencesIn(parameter: string, value: string): Reference[] {
 }
 
 function cyrusReferences(scope: Scope): Reference[] {
-  const folders = valueIn(scope, "cyrus_sasl_config_path") || `${cyrusFolder}:/etc/sasl2:/usr/lib/sasl2`;
+  const usual = [cyrusFolder, ...ofAnyDistribution(({ saslConfigFolders }) => saslConfigFolders)];
+  const folders = valueIn(scope, "cyrus_sasl_config_path") || usual.join(":");
   return folders.split(":").map((folder) => ({
     parameter: "smtpd_sasl_path",
     type: undefined,

@@ -1,4 +1,5 @@
 /** Asks a server about its Postfix over ssh. */
+import { debian } from "../../common/distributions";
 import { PacemakerError } from "../../common/errors";
 import { readNodeScript } from "../../common/nodeScripts";
 import { pythonCommand } from "../../common/python";
@@ -93,7 +94,7 @@ export function serverOverSsh(host: Host): Server {
   const survey = <Reply>(args: readonly string[], stdin?: string): Promise<Reply> =>
     ask(host, pythonCommand("-c", readNodeScript(__dirname, "survey.py"), ...args), stdin);
   return {
-    settings: async () => parseSettings(host, await survey(["settings"])),
+    settings: async () => parseSettings(host, await survey(["settings", debian.releaseFile])),
     async files(paths, { each, total }) {
       const files = await survey<{ content?: string }[]>(["files", String(each), String(total)], JSON.stringify(paths));
       return files.map((file) => ({ ...file, content: Buffer.from(file.content ?? "", "base64") }) as ServerFile);

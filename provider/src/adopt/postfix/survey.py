@@ -1,6 +1,6 @@
 # Reads a server's Postfix for "adopt --postfix", and prints the result as JSON. server.ts has its types.
 #
-#   settings            the parameters, the services, and the servers that listen on this machine
+#   settings FILE       the parameters, the services, and the servers that listen on this machine. Only Debian has FILE.
 #   files EACH TOTAL    the files whose paths are a JSON list on standard input, with the content of those that are
 #                       within the limits for each file and for all files, in bytes
 #
@@ -87,7 +87,6 @@ def settings() -> Dict[str, object]:
     lines = [line for line in most.output.split("\n") if not line.startswith("mynetworks =")]
     lines += [line for line in rest.output.split("\n") if line.startswith("mynetworks =")]
     return {
-        "isDebian": os.path.exists("/etc/debian_version"),
         "main": "\n".join(lines),
         "master": master,
         "defaults": defaults.output,
@@ -144,7 +143,7 @@ def files(each: int, total: int, paths: List[str]) -> List[Dict[str, object]]:
 
 def main(action: str, *arguments: str) -> None:
     if action == "settings":
-        print(json.dumps(settings()))
+        print(json.dumps({"isDebian": os.path.exists(arguments[0]), **settings()}))
     else:
         each, total = map(int, arguments)
         print(json.dumps(files(each, total, json.load(sys.stdin))))

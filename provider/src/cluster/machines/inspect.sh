@@ -70,7 +70,7 @@ for unit in corosync pacemaker corosync-qdevice sbd pacemaker_remote pulumi-pace
     if [ -L "$link" ]; then echo "enabled $unit"; fi
   done
 done
-sed -n 's/^[[:space:]]*SBD_/sbd SBD_/p' /etc/default/sbd /etc/sysconfig/sbd 2>/dev/null || true
+sed -n 's/^[[:space:]]*SBD_/sbd SBD_/p' "${sbd_settings:?}" 2>/dev/null || true
 if [ -f /etc/systemd/system/sbd.service.d/pulumi-softdog.conf ]; then echo "softdog yes"; fi
 if [ -d /sys/module/softdog ]; then echo "softdog-loaded yes"; fi
 if systemctl is-active --quiet corosync-qdevice && corosync-quorumtool -s | grep -q ' A,V,.*(local)'; then

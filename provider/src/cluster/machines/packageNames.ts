@@ -1,10 +1,10 @@
 /** Translates the names of wanted packages into those that a machine's package manager has. */
+import { distributions } from "../../common/distributions";
 import type { MachineFacts } from "../../model/machine";
 
-/** The packages that Ubuntu has split. The former name is transitional, virtual or absent, depending on the release. */
-const splitPackages: ReadonlyMap<string, readonly string[]> = new Map([
-  ["resource-agents", ["resource-agents-base", "resource-agents-extra"]],
-]);
+const splitPackages: ReadonlyMap<string, readonly string[]> = new Map(
+  distributions.flatMap((family) => Object.entries(family.splitPackages)),
+);
 
 /** Returns the names that a machine has to be inspected for, so that `missingPackages` can decide about these. */
 export function namesToInspect(packages: readonly string[]): string[] {

@@ -1,4 +1,5 @@
 /** Runs the scripts of this folder on a machine, as root. */
+import { printOwnValue, rhel } from "../../common/distributions";
 import { PacemakerError } from "../../common/errors";
 import { readNodeScript } from "../../common/nodeScripts";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
@@ -31,6 +32,13 @@ const readingActions = [
   "device-users",
 ];
 
+/** Returns the text of a script of this folder, after the values that it needs from the table of distributions. */
+export function machineScript(name: string): string {
+  const source = readNodeScript(__dirname, name);
+  const settings = printOwnValue(({ sbdSettingsFile }) => sbdSettingsFile, rhel.sbdSettingsFile);
+  return source.includes("${sbd_settings") ? `sbd_settings=$(${settings})\n${source}` : source;
+}
+
 /** A script scales its own time limits by `${timeout_percent:-100}`, because a shell has no fractions. */
 export function execScript(
   host: Host,
@@ -39,7 +47,7 @@ export function execScript(
   options: ExecOptions,
 ): Promise<ExecResult> {
   const percent = scaleLimit(host, 100);
-  const source = `${percent === 100 ? "" : `timeout_percent=${percent}\n`}${readNodeScript(__dirname, script)}`;
+  const source = `${percent === 100 ? "" : `timeout_percent=${percent}\n`}${machineScript(script)}`;
   return host.exec(["/bin/sh", "-c", source, "sh", ...args], { rights: "root", ...options });
 }
 

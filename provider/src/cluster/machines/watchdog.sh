@@ -8,8 +8,7 @@ drop_in=/etc/systemd/system/sbd.service.d/pulumi-softdog.conf
 state=/var/lib/pulumi-pacemaker/cluster
 rejoin=pulumi-pacemaker-rejoin.service
 preset=/run/systemd/system-preset/00-pulumi-pacemaker.preset
-settings=/etc/sysconfig/sbd
-if command -v apt-get >/dev/null; then settings=/etc/default/sbd; fi
+settings=${sbd_settings:?}
 
 action=$1
 shift
@@ -44,11 +43,11 @@ enable)
     exit 1
   fi
   {
-    grep -sEv '^[[:space:]]*SBD_(WATCHDOG_DEV|WATCHDOG_TIMEOUT|PACEMAKER)=' $settings || true
+    grep -sEv '^[[:space:]]*SBD_(WATCHDOG_DEV|WATCHDOG_TIMEOUT|PACEMAKER)=' "$settings" || true
     printf 'SBD_WATCHDOG_DEV=%s\nSBD_WATCHDOG_TIMEOUT=%s\nSBD_PACEMAKER=yes\n' "$1" "$2"
-  } >$settings.pulumi-new
-  sync $settings.pulumi-new
-  mv $settings.pulumi-new $settings
+  } >"$settings.pulumi-new"
+  sync "$settings.pulumi-new"
+  mv "$settings.pulumi-new" "$settings"
   rm -f $drop_in $preset
   if [ "$3" = true ]; then
     # modules-load.d would not do, because Ubuntu's blacklist for watchdog modules applies to it.

@@ -1,4 +1,5 @@
 /** The shell scripts that inject and revert the faults of a drill on a node. */
+import { debian, printOwnValue } from "../../common/distributions";
 import { instanceShellFunctions, emptyMynetworksOption, defaultPostfixInstance } from "../../postfix/instance";
 import { quoteArgv } from "../../common/quote";
 import { isServiceFault, type DrillKind } from "./report";
@@ -155,8 +156,12 @@ ${faultCommand(kind, target)}`,
 
 /** Returns shell code that exits before any fault is injected if the node lacks a required tool. */
 function prerequisiteCheck(kind: FaultKind): string {
+  const advice = printOwnValue(
+    ({ installCommand, packages }) => `run ${installCommand} ${packages.nft}`,
+    `install the package ${debian.packages.nft}`,
+  );
   return kind === "cut"
-    ? `command -v nft >/dev/null || { echo "nft is not installed: run apt-get install nftables" >&2; exit 5; }`
+    ? `command -v nft >/dev/null || { echo "nft is not installed: $(${advice})" >&2; exit 5; }`
     : "";
 }
 

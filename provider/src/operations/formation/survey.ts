@@ -5,6 +5,7 @@ import { namesToInspect } from "../../cluster/machines/packageNames";
 import { isDownError, reachHost, withHosts } from "../../cluster/machines/reach";
 import { allFinished, inspectMachine, runAction, type Machine } from "../../cluster/machines/scripts";
 import type { Connection } from "../../common/connection";
+import { ofAnyDistribution } from "../../common/distributions";
 import { PacemakerError } from "../../common/errors";
 import type { CorosyncDevice } from "../../model/corosync/conf";
 import { versionedPrograms } from "../../model/machine";
@@ -50,8 +51,7 @@ export const deviceServerPackage = "corosync-qnetd";
 const packagesOfInterest = ({ packages = [] }: ClusterSpec): string[] =>
   namesToInspect([
     ...versionedPrograms,
-    "resource-agents",
-    "pacemaker-cli-utils",
+    ...ofAnyDistribution(({ clusterPackages }) => clusterPackages),
     devicePackage,
     deviceServerPackage,
     "sbd",

@@ -1,4 +1,5 @@
 /** The files of this package's OCF agents, as they are installed on the nodes. */
+import { ofAnyDistribution } from "../../common/distributions";
 import { readNodeScript } from "../../common/nodeScripts";
 import { findPython } from "../../common/python";
 import { quoteArgv } from "../../common/quote";
@@ -32,9 +33,12 @@ export const packageOfLauncher = (text = ""): string | undefined => /^package=(.
 /** Returns the folder in which release 0.3.0 and earlier kept the modules of a launcher. */
 export const formerLibraryOf = (launcher: string): string => launcher.replace(agentFolder, libraryFolder);
 
+const packageVariable = (program: "nft" | "ss"): string =>
+  `${program}_package="${ofAnyDistribution(({ packages }) => packages[program]).join(" or ")}"\n`;
+
 const sources = {
   package: (): string => programOf("agent"),
-  graceCheck: (): string => readNodeScript(__dirname, "graceCheck.sh"),
+  graceCheck: (): string => packageVariable("nft") + packageVariable("ss") + readNodeScript(__dirname, "graceCheck.sh"),
   launcher: (): string =>
     `find_python() { ${findPython}; }\n${readNodeScript(__dirname, "metadata.sh")}${readNodeScript(__dirname, "launcher.sh")}`,
 };

@@ -154,10 +154,10 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    */
   avoids?: string | NodeScoreArgs | (string | NodeScoreArgs)[] | undefined;
   /**
-   * The timeouts of Postfix, such as { start: "10s", stop: "10s" }. Before Pacemaker 3.0.1, shorter timeouts make a
-   * cold failover shorter. But a stop that takes longer than its timeout has failed, and Pacemaker then fences the
-   * node. With `spool`, a timeout also applies to the mount and to the address, where it is longer than their own.
-   * Default: the agent's own, 100 s.
+   * The timeouts of Postfix, such as { start: "10s", stop: "10s" }. Before Pacemaker 2.1.10, and in 3.0.0, shorter
+   * timeouts make a cold failover shorter. But a stop that takes longer than its timeout has failed, and Pacemaker then
+   * fences the node. With `spool`, a timeout also applies to the mount and to the address, where it is longer than
+   * their own. Default: the agent's own, 100 s.
    */
   timeouts?: pulumi.Input<TimeoutsArgs | undefined>;
   /** How often Pacemaker checks the address and the service. Default "30s". */

@@ -1,27 +1,17 @@
 """Finds the packages and programs that a configuration needs, and whether the node has them."""
 
-import glob
-import os
 import re
 from typing import Collection, Dict, Iterator, List, Sequence, Tuple
 
+from pulumi_pacemaker.base.distributions import distributions, own_distribution
 from pulumi_pacemaker.postfix.digests import is_missing
+from pulumi_pacemaker.postfix.sasl import mechanism_package
 
-# The table types that come in a package of their own.
-PACKAGED_TYPE = re.compile(r"(?:^|[\s,{!:])(cdb|ldap|lmdb|mongodb|mysql|pcre|pgsql|sqlite):")
-SASL_FOLDERS = ("/usr/lib/*/sasl2", "/usr/lib/sasl2", "/usr/lib64/sasl2")
-# These plugins store passwords, and offer no mechanism.
-SASL_STORES = ("libsasldb.", "libsql.", "libldapdb.")
-CA_BUNDLE = "/etc/ssl/certs/ca-certificates.crt"
+TABLE_TYPE = re.compile(r"(?:^|(?<=[\s,{!:]))([a-z]+):")
 
 Settings = Sequence[Tuple[str, str]]
 # What is needed, the setting that needs it, and whether the node has it.
 Need = Tuple[str, str, bool]
-
-
-def has_sasl_mechanism() -> bool:
-    plugins = [path for folder in SASL_FOLDERS for path in glob.glob(folder + "/lib*.so*")]
-    return any(not os.path.basename(path).startswith(SASL_STORES) for path in plugins)
 
 
 def cyrus_users(settings: Settings) -> List[str]:
@@ -31,15 +21,21 @@ def cyrus_users(settings: Settings) -> List[str]:
     return [program for program in programs if dict(settings).get(f"{program}_sasl_type", "cyrus") == "cyrus"]
 
 
-def packages_of(settings: Settings, table_types: Collection[str]) -> Iterator[Need]:
-    sasl = "libsasl2-modules" if os.path.exists("/etc/debian_version") else "cyrus-sasl-plain"
+def packages_of(settings: Settings, table_types: Collection[str], declared: Dict[str, str]) -> Iterator[Need]:
+    own = own_distribution()
+    families = [*distributions().values(), own]
+    tables = {table_type: name for family in families for table_type, name in family["tablePackages"].items()}
+    bundles = {path: f"{one['name']}'s bundle {path}" for one in families for path in one["authorityBundles"]}
+    bundles.update({path: f"the package {own['packages']['authorities']}" for path in own["authorityBundles"]})
     for program in cyrus_users(settings):
-        yield f"the package {sasl}", f"{program}_sasl_auth_enable", has_sasl_mechanism()
+        package, is_met = mechanism_package(program, dict(settings), declared)
+        yield f"the package {package}", f"{program}_sasl_auth_enable", is_met
     for name, value in settings:
-        for table_type in PACKAGED_TYPE.findall(value):
-            yield f"the package postfix-{table_type}", name, table_type in table_types
-        if name.endswith("_CAfile") and value == CA_BUNDLE:
-            yield "the package ca-certificates", name, not is_missing(CA_BUNDLE)
+        for table_type in TABLE_TYPE.findall(value):
+            if table_type in tables:
+                yield f"the package {tables[table_type]}", name, table_type in table_types
+        if name.endswith("_CAfile") and value in bundles:
+            yield bundles[value], name, value in declared or not is_missing(value)
 
 
 def programs_of(settings: Settings, services: Dict[str, str], declared: Collection[str]) -> Iterator[Need]:
@@ -53,10 +49,11 @@ def programs_of(settings: Settings, services: Dict[str, str], declared: Collecti
 
 
 def find_needs(
-    settings: Settings, services: Dict[str, str], table_types: Collection[str], declared: Collection[str]
+    settings: Settings, services: Dict[str, str], table_types: Collection[str], declared: Dict[str, str]
 ) -> Dict[str, object]:
     """Returns the `needs` of a PostfixSetup (postfix/sync.ts), each with the first setting that has it."""
     needs: Dict[str, object] = {}
-    for what, setting, is_met in [*packages_of(settings, table_types), *programs_of(settings, services, declared)]:
+    found = [*packages_of(settings, table_types, declared), *programs_of(settings, services, declared)]
+    for what, setting, is_met in found:
         needs.setdefault(what, {"setting": setting, "isMet": is_met})
     return needs

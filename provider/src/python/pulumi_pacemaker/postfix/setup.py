@@ -11,15 +11,16 @@ import sys
 import tempfile
 from typing import Any, Dict, Iterator, List
 
+from pulumi_pacemaker.base.distributions import distributions
 from pulumi_pacemaker.postfix.configuration import assignments, postconf
 from pulumi_pacemaker.postfix.digests import Digester, Use, is_missing, named_uses
 from pulumi_pacemaker.postfix.instance import last_line
 from pulumi_pacemaker.postfix.packages import cyrus_users, find_needs
 from pulumi_pacemaker.postfix.planned import read_text, write_copy, write_lines
 from pulumi_pacemaker.postfix.routing import Routing
+from pulumi_pacemaker.postfix.sasl import server_files
 from pulumi_pacemaker.postfix.surroundings import find_surroundings
 
-SNAKEOIL = "/etc/ssl/certs/ssl-cert-snakeoil.pem"
 # Stands in for the value of mynetworks, which has to be overridden.
 NETWORKS = "@mynetworks@"
 
@@ -88,7 +89,7 @@ def read_setup(request: Dict[str, Any], scratch: str) -> Dict[str, object]:
     names = [request["node"], socket.gethostname(), *postconf(scratch, "-d", "-h", "myhostname")]
     uses = named_uses(settings, [name for name in request["listParameters"] if name != "myorigin"])
     if "smtpd" in cyrus_users(settings):
-        uses.append(Use(f"{folder}/sasl/smtpd.conf", "texthash"))
+        uses += [Use(path, "texthash") for path in server_files(dict(settings), declared)]
     digester = Digester(own_name_pattern(names), declared, scratch)
     files = digester.digest_all(uses)
     return {
@@ -101,7 +102,7 @@ def read_setup(request: Dict[str, Any], scratch: str) -> Dict[str, object]:
         "files": files,
         "surroundings": find_surroundings(Routing(effective, list(master.values()), declared, digester.built), names),
         "needs": find_needs(settings, master, postconf(scratch, "-m"), declared),
-        "hasSnakeoil": not is_missing(SNAKEOIL),
+        "hasSnakeoil": not is_missing(distributions()["debian"]["placeholder"]["certificate"]),
         "rollouts": list(read_rollouts(request["records"], folder)),
     }
 

@@ -108,7 +108,7 @@ masterSettings() {
   printf '%s\n' "$own" | sed -E '/^(Condition|Assert|Exec(Condition|Start|Stop|Reload)|PIDFile|Kill|RemainAfterExit)/d'
   partSettings
   printf '%s\n' Type=forking GuessMainPID=no \
-    "ExecStartPre=-+/bin/sh -c \"/usr/lib/postfix/configure-instance.sh $INSTANCE >/dev/null 2>&1\""
+    "ExecStartPre=-+/bin/sh -c \"${JAIL_SCRIPT:-true} $INSTANCE >/dev/null 2>&1\""
   postfix="/usr/sbin/postfix -c $FOLDER"
   case "$own" in
     # Debian 13 prepares the queue and the chroot outside of the sandbox.
