@@ -225,6 +225,12 @@ def filled(argv, root):
     return [re.sub(r"\{(/[^{}]*)\}", lambda match: root + match.group(1), word) for word in argv]
 
 
+def on_copy(argv, root):
+    """Returns the command that runs on the copy, through the program `view` of script.ts if there is one."""
+    view = request.get("view")
+    return (view["argv"] + [root] + view["paths"] + ["--"] if view else []) + filled(argv, root)
+
+
 def copy_folder(path, root):
     count = size = 0
     for folder, _, names in os.walk(path):
@@ -290,7 +296,7 @@ def try_out(root):
     for one in request["builds"]:
         path = one["makes"]
         remove(root + path, None)
-        result = command(filled(one["argv"], root), umask=0o077)
+        result = command(on_copy(one["argv"], root), umask=0o077)
         if result["code"] != 0 or not os.path.isfile(root + path):
             failed.append(dict(shown(result), argv=one["argv"]))
             continue
@@ -305,10 +311,10 @@ def try_out(root):
             os.fchmod(handle, int(one["mode"], 8))
             files.append((path, file.read(), uid, gid, int(one["mode"], 8)))
     # What a check says of the whole tells more than a build that it made fail.
-    checked = [(argv, command(filled(argv, root))) for argv in request["checks"]]
+    checked = [(argv, command(on_copy(argv, root))) for argv in request["checks"]]
     failed = [dict(shown(result), argv=argv) for argv, result in checked if result["code"] != 0] or failed
     # These are compared with what the look told, and never shown: they must be as they are.
-    reports = [] if failed else [command(filled(argv, root)) for argv in request["reports"]]
+    reports = [] if failed else [command(on_copy(argv, root)) for argv in request["reports"]]
     return files, failed, reports
 
 

@@ -6,6 +6,7 @@ import type { ClusterReader } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
 import { asPacemakerError } from "../cluster/nodes/nodeSet";
 import { indent } from "../common/reporter";
+import type { FileBuild } from "../model/files";
 import type { FilesNode } from "./inspect";
 import type { NodeRollout } from "./nodeRollout";
 import {
@@ -17,6 +18,7 @@ import {
   type FailedCommand,
   type CommandReport,
   type TrialFinding,
+  type StagedView,
 } from "./script";
 import { recoverServices } from "./serviceRecovery";
 import { assertServicesKeepRunning, beginWatch, describeBrokenServices, type WatchedNode } from "./serviceWatch";
@@ -63,6 +65,8 @@ export interface Rollout {
   readonly folders?: readonly string[] | undefined;
   /** Commands that must succeed on every node before any file is replaced. */
   readonly checks: readonly (readonly string[])[];
+  /** Gets the paths that a node replaces. Without it, a check sees a copy only where it names one in braces. */
+  readonly view?: (paths: readonly string[], builds: readonly FileBuild[]) => StagedView | undefined;
   readonly trial?: Trial | undefined;
   readonly observer?: RolloutObserver;
   /** Whether nothing in the cluster uses the files yet, so that all nodes get them at once. */
@@ -265,7 +269,7 @@ interface UpdatedNode {
  * @param isTrial whether to run only the checks, without leaving staged files
  */
 async function stageOnAllNodes(
-  { resource, folders, checks, trial, reports = [] }: Rollout,
+  { resource, folders, checks, view, trial, reports = [] }: Rollout,
   nodes: readonly NodeRollout[],
   isTrial: boolean,
 ): Promise<ReadonlyMap<NodeRollout, readonly CommandReport[]>> {
@@ -279,6 +283,7 @@ async function stageOnAllNodes(
         reports,
         isTrial,
         checks: [...fileChecks, ...checks],
+        view: view?.(paths, builds),
         trial: trial?.staged(at, isTrial),
       }),
     ),

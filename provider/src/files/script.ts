@@ -74,6 +74,13 @@ export interface FileInspectionRequest {
   readonly reports: readonly (readonly string[])[];
 }
 
+/** Makes the builds, checks and reports see the copies of some files at their real paths. */
+export interface StagedView {
+  /** The program. It gets the root of the copy, the paths, "--" and the command. */
+  readonly argv: readonly string[];
+  readonly paths: readonly string[];
+}
+
 export interface StageRequest {
   readonly files: readonly DesiredFile[];
   /** The paths to replace. Each new file is written next to the existing one, under a temporary name. */
@@ -83,6 +90,7 @@ export interface StageRequest {
   readonly builds: readonly FileBuild[];
   readonly checks: readonly (readonly string[])[];
   readonly reports: readonly (readonly string[])[];
+  readonly view?: StagedView | undefined;
   /** The command that tests the service on the temporary copy, after the checks have passed. */
   readonly trial?: readonly string[] | undefined;
   /** Whether to run only the checks, without leaving staged files on the node. */

@@ -4,6 +4,8 @@ folder=$1 bad=0
 shift
 # A message of ours is not censored: `ownWords` in model/files.ts.
 say() { printf '\036%s\n' "$1"; }
+# The name of an undefined variable may be a part of a password. postfix/variables.py reports these.
+quote() { printf '%s\n' "$1" | grep -av ': undefined parameter: '; }
 # An address that only the active node has would fail the check on all the others.
 cp -a "$folder" "$folder.check" || exit 1
 /usr/sbin/postconf -c "$folder.check" -e inet_interfaces=loopback-only || exit 1
@@ -29,10 +31,10 @@ for name; do
   done
 done
 if ! words=$(/usr/sbin/postconf -c "$folder.check" -M 2>&1); then
-  printf '%s\n' "$words"
+  quote "$words"
   exit 1
 fi
-programs=$(/usr/sbin/postconf -c "$folder.check" -hx daemon_directory)
+programs=$(/usr/sbin/postconf -c "$folder.check" -hx daemon_directory 2>/dev/null)
 # A warning begins with the program as it was called.
 for program in $(printf '%s\n' "$words" | awk '!/^[^ ]*postconf: / && /^[^ ]/ { print $8 }' | sort -u); do
   if [ ! -x "$programs/$program" ]; then
@@ -51,6 +53,7 @@ mkdir -p "$folder.queue" || exit 1
 [ ! -d "$queue/etc" ] || cp -a "$queue/etc" "$folder.queue/" || exit 1
 /usr/sbin/postconf -c "$folder.check" -e "queue_directory=$folder.queue" "data_directory=$folder.data" || exit 1
 # On a terminal it says what is wrong; anywhere else that goes to the log.
-run_python -c 'import pty, sys
-sys.exit(pty.spawn(sys.argv[1:]) != 0)' /usr/sbin/postfix -c "$folder.check" check || bad=1
+words=$(run_python -c 'import pty, sys
+sys.exit(pty.spawn(sys.argv[1:]) != 0)' /usr/sbin/postfix -c "$folder.check" check) || bad=1
+[ -z "$words" ] || quote "$words"
 exit "$bad"

@@ -6,7 +6,7 @@ import type { PostfixSetup } from "./sync";
 const hiddenValue = "a value that is not shown";
 
 /** A table that is written out in a value, a URL with a login, and the arguments of a program may have a password. */
-const mayHavePassword = (text: string): boolean =>
+export const mayHavePassword = (text: string): boolean =>
   /\b(static|inline|randmap):|\b(cidr|pcre|regexp):\s*\{|:\/\/[^\s/]*@|\sargv=\S+\s/.test(text);
 
 /** Returns the parameters whose values may have a password, and those that such a value refers to. */

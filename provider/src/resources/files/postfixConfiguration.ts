@@ -17,7 +17,6 @@ import { describeRemovedServices, listRemovedServicesCommand } from "../../postf
 import { parseAddresses, sameAddress, showAddressesCommand } from "../../model/network";
 import { describeExpiry } from "../../postfix/certificates";
 import { normalizePem } from "../../postfix/declaredText";
-import { postfixCheckScript } from "../../postfix/check";
 import { effectiveSettingsCommand, assertEffectiveSettings, parseEffectiveSettings } from "../../postfix/effective";
 import { parseInterfaceAddresses, addressChangeAdvice } from "../../postfix/hotStandby";
 import { parseMainCf, restartRequiredParameters } from "../../postfix/mainCf";
@@ -44,6 +43,7 @@ import { compareTablesCommand } from "../../postfix/maps";
 import { redirectParameters } from "../../postfix/tableRedirects";
 import { recordPartlyKnownFiles } from "./plannedPostfix";
 import { reportingLeftovers } from "./leftovers";
+import { postfixChecks } from "./postfixChecks";
 import { findPostfixLeftovers } from "./postfixLeftovers";
 import { warnOfMissingPackages } from "./postfixNeeds";
 import { postfixTrial } from "./postfixTrial";
@@ -185,7 +185,6 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     files: inputs.files ?? {},
     ...(inputs.tls ? { tls: inputs.tls } : {}),
   };
-  const parameterNames = Object.entries(postfix.main).flatMap(([name, value]) => (value === null ? [] : [name]));
   return {
     session,
     resource: resourceId,
@@ -205,7 +204,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
       for (const target of nodes) parseNodePostfix(resourceId, target);
     },
     wanted: (target) => planPostfixFiles(resourceId, postfix, parseNodePostfix(resourceId, target)),
-    checks: [["/bin/sh", "-c", postfixCheckScript(), "the check of Postfix", `{${folder}}`, ...parameterNames]],
+    ...postfixChecks(session, postfix),
     trial:
       inputs.trial === false
         ? undefined

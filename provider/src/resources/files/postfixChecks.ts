@@ -1,0 +1,49 @@
+/** The commands that check the staged copy of a Postfix configuration, and the files that they see. */
+import { pythonCommand, runPython } from "../../common/python";
+import { maskSecrets } from "../../common/secretSet";
+import type { Rollout } from "../../files/rollout";
+import { postfixCheckScript } from "../../postfix/check";
+import { postfixFilePaths, type DeclaredPostfix, type MainValue } from "../../postfix/desiredFiles";
+import { mayHavePassword } from "../../postfix/setupTexts";
+import { programOf } from "../../python/program";
+import type { ClusterSession } from "../../session/clusterSession";
+
+export function postfixChecks(session: ClusterSession, postfix: DeclaredPostfix): Pick<Rollout, "checks" | "view"> {
+  const { folder } = postfix;
+  const parameterNames = Object.entries(postfix.main).flatMap(([name, value]) => (value === null ? [] : [name]));
+  const variables = [programOf("postfix.variables", session.connection), folder, `{${folder}}`];
+  const { main, master } = postfixFilePaths(folder);
+  return {
+    checks: [
+      [
+        "/bin/sh",
+        "-c",
+        `exec ${runPython} -c "$@"`,
+        "the check of variables",
+        ...variables,
+        ...findSecretSettings(session, postfix),
+      ],
+      ["/bin/sh", "-c", postfixCheckScript(), "the check of Postfix", `{${folder}}`, ...parameterNames],
+    ],
+    // Postfix's tools open the files that main.cf names, such as that of myorigin. They are given the paths of the rest.
+    view(changed, builds) {
+      const given = [main, master, ...builds.flatMap(({ from, makes }) => [from, makes])];
+      const paths = changed.filter((path) => !given.includes(path));
+      return paths.length === 0 ? undefined : { argv: pythonCommand("-c", programOf("trial.view")), paths };
+    },
+  };
+}
+
+/** Returns the parameters and services of whose values no part may be shown. */
+function findSecretSettings({ secrets }: ClusterSession, { main, master }: DeclaredPostfix): string[] {
+  const isSecret = (text: string): boolean =>
+    text.includes("$") && (mayHavePassword(text) || maskSecrets(text, secrets.list()) !== text);
+  return [...Object.entries(main), ...Object.entries(master)]
+    .filter(([name, value]) => /pass(word|wd)?$|_pw$/.test(name) || textsOf(value).some(isSecret))
+    .map(([name]) => name);
+}
+
+function textsOf(value: MainValue): readonly string[] {
+  if (value === null || typeof value !== "object") return [String(value)];
+  return "perNode" in value ? Object.values(value.perNode).flatMap(textsOf) : value;
+}
