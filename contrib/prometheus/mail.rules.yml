@@ -84,7 +84,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.node }} lacks current files. Run pulumi up --refresh."
+          summary: "{{ $labels.node }} lacks current files. Run pulumi up --refresh, which discards changes to them."
 
       - alert: MailStuck
         expr: count by (cluster, node) (ha_cluster_pacemaker_node_attributes{name=~".+_alerts", value=~".*stuck-mail.*"})

@@ -4,13 +4,14 @@ import { groupEntries } from "../common/groups";
 import { printable } from "../common/toolOutput";
 import { acceptsDifferences } from "../marks/acceptedDifferences";
 import { postfixConfigFolder } from "../postfix/instance";
+import { adviseOnDifferences } from "../postfix/maintainedTables";
 import { findSetupDifferences, type SetupDifference } from "../postfix/setupDifferences";
 import { findPostfixStacks } from "../postfix/stacks";
 import type { DeclaredDifferences } from "../postfix/sync";
 import { comparedNodes, readPostfixSetups, type NodeSetups } from "../remotePostfix/configDifferences";
 import { stableNodesOf } from "../remotePostfix/intake";
 import { joinWithAnd } from "./causes/evidence";
-import { inlineRemedy, type Diagnostic } from "./diagnostic";
+import { inlineRemedy, type Diagnostic, type Remedy } from "./diagnostic";
 import type { ClusterInspection } from "./inspectCluster";
 
 /** The result of the comparison for one stack. */
@@ -47,10 +48,12 @@ export async function compareWithActiveNodes(
 
 const maxSubjectsShown = 5;
 
-const remedy = inlineRemedy(
-  ["pulumi-pacemaker lint"],
-  (lint) => `: ${lint} shows how. Declare it in "postfix", or accept it with "verifySync: false"`,
-);
+const remedyFor = (differences: readonly SetupDifference[]): Remedy =>
+  inlineRemedy(
+    ["pulumi-pacemaker lint"],
+    (lint) =>
+      `: ${lint} shows how. ${adviseOnDifferences(differences, `Declare it in "postfix", or accept it with "verifySync: false"`)}`,
+  );
 
 const outsideRemedy = inlineRemedy(
   ["pulumi-pacemaker lint"],
@@ -78,7 +81,7 @@ export function diagnoseDifferingNodes(
     ...[...nodesBySubjects].map(([subjects, nodes]): Diagnostic => {
       const text = `Postfix on ${joinWithAnd(nodes)} differs from the active ${active} in ${subjects}`;
       const isOutside = differences.every((one) => one.isOutside ?? !one.nodes.includes(nodes[0]!));
-      const advice = isOutside ? outsideRemedy : remedy;
+      const advice = isOutside ? outsideRemedy : remedyFor(differences.filter((one) => one.nodes.includes(nodes[0]!)));
       return { code: "postfix-differs", subject: service, nodes, text: printable(session, text), remedy: advice };
     }),
     ...[...unread].map(([node, reason]): Diagnostic => {

@@ -6,15 +6,26 @@ import { groupEntries } from "../common/groups";
 import { readOutdatedMarks, resourceIdOf, type FileSet } from "../marks/outdated";
 import type { Cib } from "../model/cib";
 import { findReaders } from "../postfix/fileReaders";
+import { maintainedTableHint } from "../postfix/maintainedTables";
 import { joinWithAnd } from "./causes/evidence";
-import { commandRemedy, type Diagnostic } from "./diagnostic";
+import { inlineRemedy, type Diagnostic, type Remedy } from "./diagnostic";
 import type { ClusterInspection } from "./inspectCluster";
 
 /** A node, and the id of a resource whose files it lacks. */
 export type MissingFiles = [node: string, resource: string];
 
-/** A plain `up` does nothing if the state does not know that the node is behind. */
-const remedy = commandRemedy("pulumi up --refresh", "while that node is up");
+/**
+ * A plain `up` does nothing if the state does not know that the node is behind.
+ *
+ * @param hasMissedRollout if not, something else has changed the files, and they may be newer than the declared ones
+ */
+const remedyFor = (hasMissedRollout: boolean): Remedy =>
+  inlineRemedy(
+    ["pulumi up --refresh"],
+    (up) =>
+      `: run ${up} while that node is up. That discards what was changed in these files there` +
+      (hasMissedRollout ? "" : `. ${maintainedTableHint}`),
+  );
 
 export async function readFileRevisions(session: NodeClient, { status }: ClusterInspection): Promise<FileRevision[]> {
   const online = status.nodes.filter((node) => node.online).map(({ name }) => name);
@@ -48,7 +59,7 @@ export function diagnoseOutdatedNodes(
       text:
         `${node} lacks the current files of ${joinWithAnd([...new Set(resources)])}` +
         (isUnlisted ? ", and must be added to connection.hosts" : ""),
-      remedy,
+      remedy: remedyFor(recorded.some((files) => files.node === node)),
     };
   });
 }

@@ -20,6 +20,7 @@ import { wrappedInstances, shortUnitName } from "../../model/unit";
 import { parsePrefix } from "../../model/values";
 import { findListeningProblems } from "../../postfix/hotStandby";
 import { formatPostfixCommand, postfixConfigFolder, postfixInstanceOfUnit } from "../../postfix/instance";
+import { adviseOnDifferences } from "../../postfix/maintainedTables";
 import { findSetupDifferences } from "../../postfix/setupDifferences";
 import {
   updateOperationCommand,
@@ -367,7 +368,7 @@ function findPostfixDifferences(evidence: LintEvidence): LintProblem[] {
       : {
           object: service?.id ?? "postfix",
           why: `Postfix's configuration differs between the nodes, so behavior may change after a failover: ${lines.join(". ")}.`,
-          otherwise: `Make the configurations identical manually, declare the settings in "postfix", or accept them with "verifySync: false".`,
+          otherwise: `${adviseOnDifferences(differences, `Make the configurations identical manually, declare the settings in "postfix", or accept them with "verifySync: false"`)}.`,
         };
   });
 }

@@ -26,6 +26,7 @@ import {
   writeRevisions,
   type RecordedFiles,
 } from "./outdatedNodes";
+import { describeDiscardedContent, describeRestoration, findRewrittenPaths } from "./discardedContent";
 import { PacemakerError } from "../../common/errors";
 
 /** The files that a resource declares, and how to check and activate them. */
@@ -115,12 +116,25 @@ async function preflightFiles(session: ClusterSession, declared: DeclaredFiles, 
 }
 
 /** Reports which files a change will write. It never throws. */
-async function previewFiles(declared: DeclaredFiles): Promise<void> {
+async function previewFiles(declared: DeclaredFiles, previous: PreviousRollout): Promise<void> {
   try {
-    reportPlannedChanges(declared, await planRollout(declared));
+    const rolloutPlan = await planRollout(declared);
+    reportPlannedChanges(declared, rolloutPlan);
+    warnOfDiscardedContent(declared, rolloutPlan, previous);
   } catch {
     // The preflight check or the update itself reports the error.
   }
+}
+
+/** A node that has missed the previous rollout has older files, which nobody has changed. */
+function warnOfDiscardedContent(
+  { session, resource }: DeclaredFiles,
+  { nodePlans }: RolloutPlan,
+  { declared, pendingNodes }: PreviousRollout,
+): void {
+  const reached = nodePlans.filter(({ target }) => !pendingNodes.includes(target.node));
+  const warning = describeDiscardedContent(reached, declared.wanted);
+  if (warning !== undefined) session.reporter.warnOnce(resource, warning);
 }
 
 /** Rollouts run one at a time: two resources may edit the same file, and each must see what the other has written. */
@@ -167,6 +181,7 @@ async function rollOutFiles(
 ): Promise<Applied<FilesOutputs>> {
   const rolloutPlan = await planRollout(declared);
   const { open: outdated, done: upToDate } = buildNodeRollouts(declared, rolloutPlan);
+  if (previous && !declared.session.pulumi.previewWasShown()) warnOfDiscardedContent(declared, rolloutPlan, previous);
   const previouslyLost = previous ? findNodesLostBeforeCleanup(rolloutPlan.nodes, previous) : [];
   const { down, status } = rolloutPlan;
   const unlisted = findUnlistedNodes(declared, rolloutPlan);
@@ -221,16 +236,14 @@ async function readFiles(declared: DeclaredFiles, state: FilesOutputs): Promise<
     ...down.filter((node) => wasPending.includes(node) || onRecord.includes(node)),
     ...outdatedPlans.map(({ target }) => target.node).filter((node) => wasPending.includes(node)),
   ];
-  const drift = Object.fromEntries(
-    outdatedPlans
-      .filter(({ target }) => !pendingNodes.includes(target.node))
-      .map(({ target, plan }) => [target.node, describeDrift(target, plan)]),
-  );
+  const drifted = outdatedPlans.filter(({ target }) => !pendingNodes.includes(target.node));
+  const drift = Object.fromEntries(drifted.map(({ target, plan }) => [target.node, describeDrift(target, plan)]));
   warnOfPendingNodes(declared.session, declared.resource, pendingNodes);
-  for (const [node, files] of Object.entries(drift))
+  for (const { target, desired } of drifted)
     declared.session.reporter.warn(
       declared.resource,
-      `is not as declared on ${node}: ${formatDrift(files)}. "pulumi up" restores it.`,
+      `is not as declared on ${target.node}: ${formatDrift(drift[target.node]!)}. "pulumi up" restores it.` +
+        describeRestoration(findRewrittenPaths(desired, target)),
     );
   return { ...(pendingNodes.length > 0 ? { pendingNodes } : {}), ...(Object.keys(drift).length > 0 ? { drift } : {}) };
 }
@@ -385,9 +398,12 @@ function filesOutsideCib(estimateDisruption: EstimateDisruption): OutsideCib {
       if (isUnchanged) return { outcome: "unchanged" };
       // Deleting the resource leaves its files on the nodes.
       if (verb === "delete") return { outcome: "deleted" };
+      const drifted = Object.keys(previous?.drift ?? {});
       return {
         outcome: "not looked at",
-        why: "it manages files on the nodes, and its effects on the cluster are known only when it is applied",
+        why:
+          "it manages files on the nodes, and its effects on the cluster are known only when it is applied" +
+          (drifted.length > 0 ? `. It discards what was changed in these files on ${drifted.join(", ")}` : ""),
         unseen: estimateDisruption(status, inputs, previous),
       };
     },
@@ -402,17 +418,19 @@ export function filesLifecycle<Inputs extends CommonInputs>(
   declareFiles: (session: ClusterSession, inputs: Inputs) => DeclaredFiles,
   estimateDisruption: EstimateDisruption = () => "stop",
 ): Omit<ResourceType<Inputs, FilesOutputs>, "name" | "schema" | "inputNames" | "normalize"> {
+  const rolloutOf = (session: ClusterSession, state: Inputs & FilesOutputs): PreviousRollout => ({
+    declared: declareFiles(session, state),
+    pendingNodes: state.pendingNodes ?? [],
+  });
   return {
     traits: filesTraits,
     outsideCib: filesOutsideCib(estimateDisruption),
     preflight: ({ session, inputs, previous }) => preflightFiles(session, declareFiles(session, inputs), !previous),
-    previewChange: ({ session, inputs }) => previewFiles(declareFiles(session, inputs)),
+    previewChange: ({ session, inputs, previous }) =>
+      previewFiles(declareFiles(session, inputs), rolloutOf(session, previous)),
     isUnfinished: hasUnfinishedWork,
     apply: ({ session, inputs, previous }) =>
-      applyFiles(
-        declareFiles(session, inputs),
-        previous && { declared: declareFiles(session, previous), pendingNodes: previous.pendingNodes ?? [] },
-      ),
+      applyFiles(declareFiles(session, inputs), previous && rolloutOf(session, previous)),
     awaitReady: () => Promise.resolve({}),
     placedResources: () => [],
     async read({ session, state }) {

@@ -4,6 +4,7 @@ import { refusedChange } from "../../../common/errors";
 import { indent } from "../../../common/reporter";
 import { quoteOutput } from "../../../common/toolOutput";
 import { defaultPostfixInstance } from "../../../postfix/instance";
+import { adviseOnDifferences } from "../../../postfix/maintainedTables";
 import { findSetupDifferences, type SetupDifference } from "../../../postfix/setupDifferences";
 import { warnOfExpiringCertificates } from "../../../remotePostfix/delivery";
 import type { ClusterSession } from "../../../session/clusterSession";
@@ -52,13 +53,15 @@ export async function assertSamePostfix(session: ClusterSession, service: Servic
   const differences = all.filter(({ nodes }) => nodes.length > 0);
   if (differences.length === 0) return;
   const others = [...new Set(differences.flatMap(({ nodes }) => nodes))].sort();
+  const usual =
+    (differences.every(({ isOutside }) => isOutside)
+      ? ""
+      : `Declare these in the "postfix" input, which "pulumi-pacemaker adopt --postfix HOST" writes. `) +
+    `To accept the differences, set "verifySync: false"`;
   throw refusedChange(
     `${service.resourceId}: ${others.join(", ")} would treat mail differently from ${servingNode}, which serves now, even with the declared ` +
       `settings:\n${listDifferences(session, differences)}\n` +
-      (differences.every(({ isOutside }) => isOutside)
-        ? ""
-        : `Declare these in the "postfix" input, which "pulumi-pacemaker adopt --postfix HOST" writes. `) +
-      `To accept the differences, set "verifySync: false".`,
+      `${adviseOnDifferences(differences, usual)}.`,
   );
 }
 
@@ -79,7 +82,7 @@ export async function warnIfNodesDiffer(session: ClusterSession, service: Servic
     session.reporter.warnOnce(
       resourceId,
       `the Postfix configuration differs between the nodes, so a failover would change its behavior:\n${listDifferences(session, differences)}\n` +
-        `Make it identical by hand, declare it with the "postfix" input, or accept it with "verifySync: false".`,
+        `${adviseOnDifferences(differences, `Make it identical by hand, declare it with the "postfix" input, or accept it with "verifySync: false"`)}.`,
     );
 }
 
