@@ -216,41 +216,6 @@ describe("the files of an adopted Postfix", () => {
 });
 
 describe("what an adopted Postfix needs", () => {
-  test("names the unit and package of a local server, and no service of its own master.cf", async () => {
-    const { subjects } = await adoptFake({
-      main: `smtpd_sasl_auth_enable = yes
-        smtpd_sasl_type = dovecot
-        smtpd_sasl_path = private/auth
-        content_filter = amavis:[127.0.0.1]:10024
-        smtpd_milters = { inet:192.0.2.40:11332, default_action=accept }
-        smtpd_recipient_restrictions = check_policy_service unix:private/spf, check_policy_service inet:localhost:10023
-        sender_canonical_maps = socketmap:inet:localhost:10003:forward
-        transport_maps = ldap:/etc/postfix/l.cf`,
-      master:
-        "spf unix - n n - 0 spawn user=policyd-spf argv=/usr/bin/policyd-spf\nold unix - n n - - pipe user=ftn argv=/x",
-      files: {
-        "/usr/bin/policyd-spf": { state: "oversized", size: 9, package: "spf-python" },
-        "/etc/postfix/l.cf": "server_host = ldaps://dc.example.org",
-      },
-      listeners: [
-        { address: "/var/spool/postfix/private/auth", unit: "dovecot", package: "dovecot-core" },
-        { address: "127.0.0.1:10024", unit: "amavis", package: "amavisd-new" },
-        { address: "[::1]:10023", unit: "grey", package: null },
-      ],
-    });
-    const servers = [
-      "amavis",
-      "inet:192.0.2.40:11332",
-      "grey",
-      "inet:localhost:10003",
-      "dovecot",
-      "dc.example.org:636",
-    ];
-    assert.deepEqual(subjects("service"), servers);
-    assert.deepEqual(subjects("package"), ["amavisd-new", "dovecot-core", "postfix-ldap", "spf-python"]);
-    assert.deepEqual(subjects("other"), ["the user or group policyd-spf"]);
-  });
-
   for (const [method, services, missing] of [
     ["saslauthd", ["saslauthd"], []],
     ["auxprop", [], ["/etc/sasldb2"]],

@@ -17,6 +17,8 @@ export interface ServerSpec extends Partial<Pick<ServerSettings, "isDebian" | "l
   readonly master?: string;
   readonly files?: Readonly<Record<string, FileSpec>>;
   readonly audits?: Readonly<Record<string, TableAudit>>;
+  /** Stands in for the answers that Python gives on a server. Without it, they are empty. */
+  readonly answers?: Partial<Pick<Server, "servers" | "jobs" | "undefinedVariables">>;
 }
 
 const derived = "myhostname = old.example.org\nmynetworks = 127.0.0.0/8 192.0.2.0/24";
@@ -38,7 +40,15 @@ function toServerFile(spec: FileSpec = { state: "absent" }): ServerFile {
   return "text" in spec ? { ...usual, ...spec, content: Buffer.from(spec.text) } : spec;
 }
 
-function fakeServer({ main = "", master = "", files, audits, isDebian = true, listeners = [] }: ServerSpec): Server {
+function fakeServer({
+  main = "",
+  master = "",
+  files,
+  audits,
+  isDebian = true,
+  listeners = [],
+  answers,
+}: ServerSpec): Server {
   const all: Record<string, FileSpec> = { "/etc/aliases": "postmaster: root\n", ...files };
   return {
     settings: () =>
@@ -54,6 +64,10 @@ function fakeServer({ main = "", master = "", files, audits, isDebian = true, li
     files: (paths) => Promise.resolve(paths.map((path) => toServerFile(all[path]))),
     surroundings: () => Promise.resolve({ accounts: {}, authorities: {}, hosts: {}, mailboxOwners: [] }),
     audit: (tables) => Promise.resolve(tables.map(({ path }) => audits?.[path] ?? { state: "current", findings: [] })),
+    servers: () => Promise.resolve([]),
+    jobs: () => Promise.resolve([]),
+    undefinedVariables: () => Promise.resolve([]),
+    ...answers,
   };
 }
 

@@ -9,6 +9,7 @@ import { builtTablePath, isBuiltType } from "../../postfix/maps";
 import { formatOfTableType } from "../../postfix/textFormats";
 import { existingFolders, isSnakeoil } from "./debian";
 import { commentOutEntries } from "./fileText";
+import { describeJobs, explainMaintained } from "./maintainedFiles";
 import { readLimits, type NamedFile } from "./namedFiles";
 import { note, type Note } from "./note";
 import { sniParameter } from "./references";
@@ -48,7 +49,7 @@ export function carryFiles(named: readonly NamedFile[]): { files: CarriedFile[];
     else {
       const { content, contentNotes } = prepareContent(file, found, text);
       files.push(toCarriedFile(file, found, content));
-      notes.push(...contentNotes);
+      notes.push(...contentNotes, ...describeJobs(file));
     }
   }
   const surplus = findSurplusSecrets(files);
@@ -80,7 +81,16 @@ function describeBundle(path: string): Note[] {
 }
 
 /** Returns the notes for a file that stays out of the program, or undefined if it goes in. */
-function explainOmission({ path, references, found, text, table, isOnlyBuilt, audit }: NamedFile): Note[] | undefined {
+function explainOmission({
+  path,
+  references,
+  found,
+  text,
+  table,
+  isOnlyBuilt,
+  audit,
+  jobs = [],
+}: NamedFile): Note[] | undefined {
   const missing = (why: string): Note[] => [note("missing", path, why)];
   const isSearched = references.every((reference) => reference.isSearched);
   const users = [...new Set(references.map(({ parameter }) => parameter))].join(", ");
@@ -90,6 +100,9 @@ function explainOmission({ path, references, found, text, table, isOnlyBuilt, au
     ];
   if (isAuthorityBundle(path)) return describeBundle(path);
   if (found.package && /^\/usr\//.test(path)) return [note("package", found.package, `It has ${path}.`)];
+  // It may be binary, too large, or only built. The advice for these cases would end in a declared copy.
+  const maintained = found.state === "absent" && !isOnlyBuilt ? undefined : explainMaintained({ path, jobs });
+  if (maintained) return [maintained];
   const built = table && builtTablePath(table.type, path);
   const dump = `"${quoteArgv([table?.tool ?? "", "-s", `${table?.type}:${path}`])}"`;
   switch (found.state) {
@@ -112,8 +125,6 @@ function explainOmission({ path, references, found, text, table, isOnlyBuilt, au
   }
   if (text === undefined)
     return missing("It is binary, or is not UTF-8 outside of its comments. Convert it, or copy it to each node.");
-  if (/^\/(var|run)\//.test(path))
-    return missing("A program probably maintains it, so a copy would become outdated. Provide it on each node.");
   if (/[\p{Cc}\p{Surrogate}]/u.test(path) || (isSearched && findWhyMoved(path, found)))
     return missing("A rollout cannot write to this path. Copy the file to each node.");
   if (table && references.some(({ type }) => isBuiltType(type) && type !== table.type))

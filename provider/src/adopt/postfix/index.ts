@@ -9,6 +9,7 @@ import type { Server } from "./server";
 import { describeServers } from "./servers";
 import { declareSettings, type DeclaredSettings } from "./settings";
 import { describeSurroundings } from "./surroundings";
+import { defineVariables } from "./undefinedVariables";
 
 export interface AdoptedPostfix extends DeclaredSettings {
   readonly version: string;
@@ -29,12 +30,13 @@ export async function adoptPostfix(server: Server): Promise<AdoptedPostfix> {
     path: moves.get(file.path)?.path ?? file.path,
     content: file.namesFiles ? rewritePaths(file.content, moves) : file.content,
   }));
-  const declared = declareSettings(
+  const explicit = declareSettings(
     settings,
     configuration,
     files.map(({ path }) => path),
   );
   const secretSettings = findSecretSettings(configuration);
+  const declared = defineVariables(explicit, await server.undefinedVariables(), secretSettings);
   const exposure = "It is a secret in the stack, but every user of a new node can read main.cf and master.cf.";
   return {
     ...declared,
@@ -42,7 +44,7 @@ export async function adoptPostfix(server: Server): Promise<AdoptedPostfix> {
     secretSettings,
     files,
     notes: [
-      ...describeServers(settings, named),
+      ...(await describeServers(server, settings, named)),
       ...(await describeNeeds(server, settings, named, files)),
       ...describeSurroundings(await server.surroundings()),
       ...carried.notes,

@@ -1,5 +1,6 @@
 /** Formats what the user must know about an adopted Postfix, for the terminal and for the head of the module. */
 import { groupEntries } from "../../common/groups";
+import { maintainedTableHint } from "../../postfix/maintainedTables";
 import type { AdoptedPostfix } from ".";
 import type { Note } from "./note";
 
@@ -13,7 +14,11 @@ const headings: Readonly<Record<Note["topic"], string>> = {
 };
 
 /** Returns one line for each subject of a topic. The lines are not wrapped, so that paths can be copied. */
-export function formatListing(host: string, { version, notes }: AdoptedPostfix, secretKeys: readonly string[]): string {
+export function formatListing(
+  host: string,
+  { version, notes, files }: AdoptedPostfix,
+  secretKeys: readonly string[],
+): string {
   const sections = Object.entries(headings).map(([topic, heading]) => {
     const own = notes.filter((one) => one.topic === topic && !(topic === "package" && one.subject === "postfix"));
     const texts = groupEntries(own.map(({ subject, text }): [string, string] => [subject, text]));
@@ -22,7 +27,11 @@ export function formatListing(host: string, { version, notes }: AdoptedPostfix, 
   });
   const secrets =
     secretKeys.length === 0 ? [] : ["Secrets in the stack's configuration:", `- ${secretKeys.join(", ")}`];
-  return [[`The configuration of Postfix ${version} on ${host}.`], secrets, ...sections]
+  // A job on another machine, or a daemon, leaves no trace that adopt could find.
+  const tables = files.some(({ type }) => type !== undefined)
+    ? [`The tables are as they are now. ${maintainedTableHint}.`]
+    : [];
+  return [[`The configuration of Postfix ${version} on ${host}.`], secrets, ...sections, tables]
     .filter((lines) => lines.length > 0)
     .map((lines) => lines.map((line) => line.replace(/[\p{Cc}\p{Surrogate}]/gu, "?")).join("\n"))
     .join("\n\n");

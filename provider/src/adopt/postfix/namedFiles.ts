@@ -5,7 +5,7 @@ import { builtTablePath, isBuiltType, isTextType, type ToolTable } from "../../p
 import { isSnakeoil } from "./debian";
 import { decodeFile } from "./fileText";
 import { findNestedReferences, findReferences, sniParameter, type Reference } from "./references";
-import type { Configuration, ReadLimits, Server, ServerFile, TableAudit } from "./server";
+import type { Configuration, Job, ReadLimits, Server, ServerFile, TableAudit } from "./server";
 
 /** The files go through one ssh command, and then into the program and into every state of the stack. */
 export const readLimits: ReadLimits = { each: 1024 * 1024, total: 8 * 1024 * 1024 };
@@ -24,6 +24,8 @@ export interface NamedFile {
   /** Whether there is a built table, although there is no source. */
   readonly isOnlyBuilt?: boolean;
   readonly audit?: TableAudit | undefined;
+  /** The jobs that name the file, if it is a table or a list. */
+  readonly jobs?: readonly Job[];
 }
 
 /** Whether each machine has a file of its own at this path, which must not be read. */
@@ -44,12 +46,18 @@ export async function readNamedFiles(server: Server, configuration: Configuratio
     server,
     builtPaths.filter((path) => path !== undefined),
   );
+  const jobs = await server.jobs(files.filter(hasEntries).map(({ path }) => path));
   return files.map((file, index) => ({
     ...file,
+    jobs: jobs.filter(({ path }) => path === file.path),
     audit: file.table && audits.get(file.table),
     isOnlyBuilt: (built.get(builtPaths[index] ?? "")?.state ?? "absent") !== "absent",
   }));
 }
+
+/** Whether the file is a table or a list, and not a certificate or a file with settings. */
+const hasEntries = ({ references }: NamedFile): boolean =>
+  references.some(({ format }) => format !== undefined && format !== "settings" && format !== "text");
 
 /** Finds out whether the files exist and which packages they belong to, without reading them. */
 export function lookAtFiles(server: Server, paths: readonly string[]): Promise<Map<string, ServerFile>> {

@@ -3,6 +3,7 @@ import { debian } from "../../common/distributions";
 import { PacemakerError } from "../../common/errors";
 import { readNodeScript } from "../../common/nodeScripts";
 import { pythonCommand } from "../../common/python";
+import type { Endpoint } from "../../lint/servers/uses";
 import { parseMainCf } from "../../postfix/mainCf";
 import { auditTablesCommand, type ToolTable } from "../../postfix/maps";
 import { parseMasterCf } from "../../postfix/masterCf";
@@ -76,13 +77,42 @@ export interface ServerSurroundings extends Surroundings {
   readonly mailboxOwners: readonly string[];
 }
 
-/** What `adopt` asks a server. Each list of answers has the order of the question. */
+/** A milter, a filter or another server that Postfix asks. */
+export interface AskedServer {
+  /** As the configuration writes it, such as "inet:localhost:8891". */
+  readonly endpoint: string;
+  /** The parameter or the file that names it. */
+  readonly user: string;
+  /** Where it listens, if that is on the same machine. */
+  readonly sockets: readonly Endpoint[];
+}
+
+/** A job of cron or of a systemd timer that names a file, itself or in a script that it runs. */
+export interface Job {
+  readonly path: string;
+  /** The path of the crontab, the script or the unit. */
+  readonly job: string;
+  /** Whether it has a command that writes the file, or builds a table from it. */
+  readonly isWriter: boolean;
+}
+
+export interface UndefinedVariable {
+  /** The parameter or the service that refers to it. */
+  readonly user: string;
+  readonly variable: string;
+}
+
+/** What `adopt` asks a server. The answers of `files` and `audit` have the order of the question. */
 export interface Server {
   settings(): Promise<ServerSettings>;
   files(paths: readonly string[], limits: ReadLimits): Promise<ServerFile[]>;
   audit(tables: readonly ToolTable[]): Promise<TableAudit[]>;
   /** Undefined if they cannot be read. */
   surroundings(): Promise<ServerSurroundings | undefined>;
+  /** Runs the code with which the agents find the servers, on the result of `servicesArgument`. */
+  servers(services: string, builtInParameters: readonly string[]): Promise<AskedServer[]>;
+  jobs(paths: readonly string[]): Promise<Job[]>;
+  undefinedVariables(): Promise<UndefinedVariable[]>;
 }
 
 type SettingsReply =
@@ -93,6 +123,8 @@ type SettingsReply =
 export function serverOverSsh(host: Host): Server {
   const survey = <Reply>(args: readonly string[], stdin?: string): Promise<Reply> =>
     ask(host, pythonCommand("-c", readNodeScript(__dirname, "survey.py"), ...args), stdin);
+  const runModule = <Reply>(name: string, ...args: string[]): Promise<Reply> =>
+    ask(host, pythonCommand("-"), programOf(name, host, args));
   return {
     settings: async () => parseSettings(host, await survey(["settings", debian.releaseFile])),
     async files(paths, { each, total }) {
@@ -104,6 +136,9 @@ export function serverOverSsh(host: Host): Server {
       const program = programOf("postfix.surroundings", host, [configFolder]);
       return ask<ServerSurroundings>(host, pythonCommand("-"), program).catch(() => undefined);
     },
+    servers: (services, names) => runModule("postfix.asked", services, JSON.stringify(names)),
+    jobs: (paths) => runModule("postfix.jobs", JSON.stringify(paths)),
+    undefinedVariables: () => runModule("postfix.variables", configFolder),
   };
 }
 

@@ -1,27 +1,27 @@
-/** Finds the milters, filters, databases and other servers that a Postfix configuration asks. */
+/** Describes the milters, filters, databases and other servers that a Postfix configuration asks. */
 import { groupEntries } from "../../common/groups";
+import { servicesArgument, type Endpoint } from "../../lint/servers/uses";
 import { parseMainCf } from "../../postfix/mainCf";
 import type { NamedFile } from "./namedFiles";
 import { note, type Note } from "./note";
-import { allScopes, isEnabledIn, valueIn, withoutInlineTables, wordsOf, type Scope } from "./scopes";
-import type { Listener, ServerSettings } from "./server";
-
-interface AskedServer {
-  /** As the configuration writes it, such as "inet:localhost:8891". */
-  readonly endpoint: string;
-  /** The parameter or the file that names it. */
-  readonly user: string;
-}
+import { namesIn, scopeOf, valueIn, withoutInlineTables, wordsOf } from "./scopes";
+import type { AskedServer, Configuration, Listener, Server, ServerSettings } from "./server";
 
 /** Returns a note for each server. One that runs on the same machine is named with its systemd unit and its package. */
-export function describeServers(settings: ServerSettings, files: readonly NamedFile[]): Note[] {
-  const asked = [...allScopes(settings).flatMap(serversInScope), ...files.flatMap(serversInFile)];
-  const users = groupEntries(asked.map(({ endpoint, user }): [string, string] => [endpoint, user]));
-  return [...users].flatMap(([endpoint, names]) => {
-    const user = [...new Set(names)].join(", ");
-    const listener = settings.listeners.find((one) => listensAt(one, endpoint));
-    const isOfMaster = settings.master.has(`${/^unix:(?:private|public)\/(.+)/.exec(endpoint)?.[1]}/unix`);
-    if (isOfMaster || /^postfix(@|$)/.test(listener?.unit ?? "")) return [];
+export async function describeServers(
+  server: Server,
+  settings: ServerSettings,
+  files: readonly NamedFile[],
+): Promise<Note[]> {
+  const named = await server.servers(describeServices(settings), [...settings.defaults.keys()]);
+  const byEndpoint = groupEntries(
+    [...named, ...files.flatMap(serversInFile)].map((one): [string, AskedServer] => [one.endpoint, one]),
+  );
+  return [...byEndpoint].flatMap(([endpoint, asked]) => {
+    const user = [...new Set(asked.map((one) => one.user))].sort().join(", ");
+    const sockets = asked.flatMap((one) => one.sockets);
+    const listener = settings.listeners.find((one) => sockets.some((socket) => listensAt(one, socket)));
+    if (/^postfix(@|$)/.test(listener?.unit ?? "")) return [];
     if (!listener) return [note("service", endpoint, `It is named in ${user}, so each node must reach it.`)];
     const { unit, package: name } = listener;
     return [
@@ -31,22 +31,18 @@ export function describeServers(settings: ServerSettings, files: readonly NamedF
   });
 }
 
-function serversInScope(scope: Scope): AskedServer[] {
-  const inValue = (name: string, value: string): string[] => {
-    if (/^(non_)?smtpd_milters$/.test(name)) return wordsOf(value).filter((word) => /^(inet|unix|local):/.test(word));
-    if (name === "smtpd_proxy_filter") return wordsOf(value);
-    if (name === "content_filter") return /^[^:]+:(\S+)$/.exec(value)?.slice(1) ?? [];
-    if (name.endsWith("_transport")) return /^lmtp:(\S+)$/.exec(value)?.slice(1) ?? [];
-    const pattern = /check_policy_service[\s,{]+([^\s,{}]+)|\btcp:([^\s,{}]+)|\bsocketmap:([^\s,{}]+):[^\s,{}:]+/g;
-    return [...value.matchAll(pattern)].map(([, policy, table, socketmap]) => (policy ?? table ?? socketmap)!);
-  };
-  const usesDovecot = isEnabledIn(scope, "smtpd_sasl_auth_enable") && valueIn(scope, "smtpd_sasl_type") === "dovecot";
-  return [
-    ...[...scope.settings].flatMap(([user, value]) =>
-      inValue(user, withoutInlineTables(value)).map((endpoint) => ({ endpoint, user })),
+/** An inline table may have a password that looks like the name of a server, so it is left out. */
+function describeServices(configuration: Configuration): string {
+  const { main, master, defaults } = configuration;
+  const scope = scopeOf(configuration);
+  const referred = [...main.values(), ...master.values()].flatMap(namesIn).filter((name) => defaults.has(name));
+  const parameters = [...referred.map((name): [string, string] => [name, valueIn(scope, name)]), ...main];
+  return servicesArgument({
+    main: Object.fromEntries(parameters.map(([name, value]) => [name, withoutInlineTables(value)])),
+    master: Object.fromEntries(
+      [...master].map(([key, fields]) => [key, withoutInlineTables(fields.replace(/\s+/g, " "))]),
     ),
-    ...(usesDovecot ? [{ endpoint: valueIn(scope, "smtpd_sasl_path"), user: "smtpd_sasl_path" }] : []),
-  ];
+  });
 }
 
 const defaultPorts: Readonly<Record<string, number>> = { ldap: 389, memcache: 11211, mysql: 3306, pgsql: 5432 };
@@ -61,15 +57,19 @@ function serversInFile({ path, references, text }: NamedFile): AskedServer[] {
     const [, scheme, host] = /^(?:([\w+]+):\/\/|inet:)?(unix:\S+|[\w.:[\]-]+(?=[/?]|$))/.exec(word) ?? [];
     if (host === undefined) return [];
     const port = scheme === "ldaps" ? 636 : Number(settings.get("server_port")) || defaultPorts[type];
-    return [{ endpoint: /^unix:|:\d+$/.test(host) || !port ? host : `${host}:${port}`, user: path }];
+    const endpoint = /^unix:|:\d+$/.test(host) || !port ? host : `${host}:${port}`;
+    return [{ endpoint, user: path, sockets: localSocketsOf(endpoint) }];
   });
 }
 
-function listensAt({ address }: Listener, endpoint: string): boolean {
-  const port = /^(?:inet:)?\[?(?:localhost|127\.[\d.]+|::1)\]?(:\d+)$/.exec(endpoint)?.[1];
-  if (port !== undefined) return address.endsWith(port);
-  // The path may be relative to the queue directory, or to the chroot.
-  return (
-    address.startsWith("/") && address.endsWith(`/${endpoint.replace(/^(unix:|local:)?\/?(var\/(?=run\/))?/, "")}`)
-  );
+function localSocketsOf(endpoint: string): Endpoint[] {
+  const [, host, port] = /^\[?(localhost|127\.[\d.]+|::1)\]?:(\d+)$/.exec(endpoint) ?? [];
+  if (host !== undefined) return [{ host, port: Number(port) }];
+  return endpoint.startsWith("unix:") ? [{ paths: [endpoint.slice("unix:".length)] }] : [];
+}
+
+function listensAt({ address }: Listener, socket: Endpoint): boolean {
+  if ("port" in socket) return address.endsWith(`:${socket.port}`);
+  const resolve = (path: string): string => path.replace(/^\/var\/run\//, "/run/");
+  return socket.paths.map(resolve).includes(resolve(address));
 }

@@ -28,7 +28,12 @@ const defaults = {
 const usualServices = { "smtp/inet": "n - - - - smtpd", "cleanup/unix": "n - - - 0 cleanup" };
 
 /** Returns a Python program that prints `ServerUse[]`. It is given the settings, which a node may not have yet. */
-export function serverUsesProgram({ main, master }: PostfixTexts): string {
+export function serverUsesProgram(texts: PostfixTexts): string {
+  return programOf("postfix.uses", undefined, [servicesArgument(texts)]);
+}
+
+/** Returns the services as JSON, each with its expanded settings, in the form of `Service` in configuration.py. */
+export function servicesArgument({ main, master }: PostfixTexts): string {
   const entries = "cleanup/unix" in master ? master : { ...usualServices, ...master };
   const services = Object.entries(entries).map(([key, line]) => {
     const [name, type] = key.split(/\/(?=[\w-]+$)/);
@@ -41,5 +46,5 @@ export function serverUsesProgram({ main, master }: PostfixTexts): string {
     const settings = Object.fromEntries([...values].map(([parameter, text]) => [parameter, expand(text)]));
     return { name, type, columns, program: columns[5] ?? "", arguments: "", settings, options: [...overrides.keys()] };
   });
-  return programOf("postfix.uses", undefined, [JSON.stringify(services)]);
+  return JSON.stringify(services);
 }

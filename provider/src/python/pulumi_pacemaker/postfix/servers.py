@@ -93,13 +93,25 @@ def policy_servers(service: Service) -> Iterator[Server]:
 
 
 def content_filters(service: Service, configuration: Configuration) -> Iterator[Server]:
-    """The destination of content_filter, unless the transport is a command or looks up MX records to find it."""
-    name, _, next_hop = service.settings.get("content_filter", "").partition(":")
+    yield from transport_servers("content-filter", service.settings.get("content_filter", ""), service, configuration)
+
+
+def delivery_servers(service: Service, configuration: Configuration) -> Iterator[Server]:
+    """The LMTP servers that store mail. They are not among `servers_of`, because mail is accepted without them."""
+    lmtp = configuration._replace(services=[one for one in configuration.services if one.program == "lmtp"])
+    for name, value in service.settings.items():
+        if name.endswith("_transport"):
+            yield from transport_servers("delivery", value, service, lmtp)
+
+
+def transport_servers(kind: str, route: str, service: Service, configuration: Configuration) -> Iterator[Server]:
+    """The destination of "transport:nexthop", unless the transport is a command or looks up MX records to find it."""
+    name, _, next_hop = route.partition(":")
     for transport in configuration.services:
         if (transport.name, transport.type) == (name, "unix") and transport.program in ("smtp", "lmtp"):
             destinations = [destination_of(transport, one) for one in items(next_hop)]
             if destinations and all(destinations):
-                yield Server("content-filter", ",".join(destinations), label(service), is_chrooted(transport))
+                yield Server(kind, ",".join(destinations), label(service), is_chrooted(transport))
 
 
 def destination_of(transport: Service, next_hop: str) -> str:
