@@ -7,6 +7,7 @@ export function postfixSetup(parts: Partial<PostfixSetup> = {}): PostfixSetup {
     names: [],
     main: {},
     effective: parts.main ?? {},
+    computedDefaults: {},
     indirect: {},
     master: {},
     files: {},

@@ -16,6 +16,9 @@ export interface Installation {
   readonly sh: (script: string, stdin?: string) => Promise<string>;
 }
 
+/** Gives Debian 13 the two defaults of Debian 12 in which the comparison of the nodes tells them apart. */
+export const settleDefaults = "postconf -e smtpd_forbid_bare_newline=no smtpd_forbid_unauth_pipelining=no";
+
 /** The mounts end with the command's namespaces. */
 const enter = `base=$1 folder=$2 name=$3; shift 3
 mount -t overlay overlay -o "lowerdir=$base,upperdir=$folder/upper,workdir=$folder/work" "$folder/root"

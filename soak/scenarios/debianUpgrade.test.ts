@@ -64,7 +64,12 @@ for (const standby of ["cold", "hot"])
     const lab = await freshMachines(t, "bookworm", "bare", 3);
     const relay = await startRelay(lab);
     t.after(() => relay.stop());
-    const postfix = Object.entries(relayingParameters).map(([name, value]) => [`postfix.${name}`, value]);
+    // The page asks for these before the upgrade.
+    const defaults = { smtpd_forbid_bare_newline: "no", smtpd_forbid_unauth_pipelining: "no" };
+    const postfix = Object.entries({ ...relayingParameters, ...defaults }).map(([name, value]) => [
+      `postfix.${name}`,
+      value,
+    ]);
     const { project, bmcs } = await deployWithBmcs(t, lab, { standby, ...Object.fromEntries(postfix) });
     await ignoreHostLoad(lab);
     const accepted: string[] = [];

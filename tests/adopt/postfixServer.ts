@@ -15,6 +15,10 @@ type FileSpec = string | Buffer | (Partial<Omit<ReadFile, "content">> & { text: 
 export interface ServerSpec extends Partial<Pick<ServerSettings, "isDebian" | "listeners">> {
   readonly main?: string;
   readonly master?: string;
+  /** The output of `postconf -d`. */
+  readonly defaults?: string;
+  /** Replaces other parts of the server's answer. */
+  readonly settings?: Partial<ServerSettings>;
   readonly files?: Readonly<Record<string, FileSpec>>;
   readonly audits?: Readonly<Record<string, TableAudit>>;
   /** Stands in for the answers that Python gives on a server. Without it, they are empty. */
@@ -40,26 +44,21 @@ function toServerFile(spec: FileSpec = { state: "absent" }): ServerFile {
   return "text" in spec ? { ...usual, ...spec, content: Buffer.from(spec.text) } : spec;
 }
 
-function fakeServer({
-  main = "",
-  master = "",
-  files,
-  audits,
-  isDebian = true,
-  listeners = [],
-  answers,
-}: ServerSpec): Server {
+function fakeServer(spec: ServerSpec): Server {
+  const { main = "", master = "", files, audits, isDebian = true, listeners = [], answers } = spec;
   const all: Record<string, FileSpec> = { "/etc/aliases": "postmaster: root\n", ...files };
   return {
     settings: () =>
       Promise.resolve({
         main: parseMainCf(main.replace(/\n +/g, "\n")),
         master: parseMasterCf(master),
-        defaults: parseMainCf(defaults),
+        defaults: parseMainCf(`${spec.defaults ?? defaults}\n${derived}`),
+        effective: new Map(),
         derived: parseMainCf(derived),
         unused: [],
         isDebian,
         listeners,
+        ...spec.settings,
       }),
     files: (paths) => Promise.resolve(paths.map((path) => toServerFile(all[path]))),
     surroundings: () => Promise.resolve({ accounts: {}, authorities: {}, hosts: {}, mailboxOwners: [] }),
@@ -71,9 +70,11 @@ function fakeServer({
   };
 }
 
+export const adoptFake = (spec: ServerSpec) => adoptServer(fakeServer(spec));
+
 /** Adopts the server. `input` is what the module exports, as the resource's schema accepts it. */
-export async function adoptFake(spec: ServerSpec) {
-  const adopted = await adoptPostfix(fakeServer(spec));
+export async function adoptServer(server: Server) {
+  const adopted = await adoptPostfix(server);
   const { program, secrets } = printPostfixModule("192.0.2.12", adopted);
   class Config {
     requireSecret = (key: string): string | undefined => secrets.get(key);

@@ -245,3 +245,42 @@ describe("without the stack's state", () => {
     assert.deepEqual(subjects(one, other, new Map()), ["a", "b"]);
   });
 });
+
+describe("the defaults of different versions", () => {
+  const version = (name: string, effective: Record<string, string>, main: Record<string, string> = {}) => ({
+    version: name,
+    main,
+    effective: { ...effective, ...main },
+  });
+  const pipelining = "smtpd_forbid_unauth_pipelining";
+  const [older, newer] = [{ [pipelining]: "no" }, { [pipelining]: "yes" }];
+
+  test("are a difference between the nodes that do not set the parameter", () => {
+    assert.deepEqual(found(version("3.7.11", older), version("3.10.5", newer), version("3.10.5", newer, older)), [
+      `main.cf, ${pipelining}: "no" by default in Postfix 3.7.11 on node-01; "yes" by default in Postfix 3.10.5 on node-02`,
+    ]);
+  });
+
+  test("are a difference from a version that lacks the parameter, until the others set it", () => {
+    const oldest = version("3.5.8", {});
+    assert.match(found(oldest, oldest, version("3.10.5", newer))[0]!, /"no" without the parameter in Postfix 3.5.8/);
+    assert.deepEqual(found(oldest, oldest, version("3.10.5", newer, older)), []);
+  });
+
+  test("are no difference in ciphers, in the type of tables, or in a feature that is off", () => {
+    const defaults = (milter_default_action: string, smtp_tls_ciphers: string, default_database_type: string) => ({
+      milter_default_action,
+      smtp_tls_ciphers,
+      default_database_type,
+      smtp_tls_security_level: "may",
+    });
+    const compare = (main: Record<string, string>) => {
+      const one = version("3.7.11", defaults("tempfail", "medium", "hash"), main);
+      return found(one, one, version("3.11.0", defaults("shutdown", "high", "cdb"), main)).map(
+        (line) => line.split(":")[0],
+      );
+    };
+    assert.deepEqual(compare({}), []);
+    assert.deepEqual(compare({ smtpd_milters: "inet:localhost:8891" }), ["main.cf, milter_default_action"]);
+  });
+});

@@ -1,4 +1,5 @@
 /** Decides whether a parameter or a service means the same on two nodes, whatever its spelling. */
+import { effectiveValueOf } from "./defaultDifferences";
 import { parseServiceOverrides } from "./masterCf";
 import type { PostfixSetup } from "./sync";
 
@@ -64,7 +65,7 @@ export function isSameParameter(name: string, a: PostfixSetup, b: PostfixSetup):
     setValueOf(a, name) === setValueOf(b, name) ||
     ((isUnread(a) || isUnread(b)) && a.main[name] === b.main[name]) ||
     areSameBy((setup) => setValueOf(setup, name)) ||
-    areSameBy((setup) => setup.indirect[name] ?? setup.effective[name])
+    areSameBy((setup) => setup.indirect[name] ?? effectiveValueOf(setup, name))
   );
 }
 

@@ -1,5 +1,6 @@
 /** Compares the Postfix of the nodes. Previews, the refusal of a first update, `lint` and `explain` all use this. */
 import { isParameterOfReleases, isServiceOfReleases } from "./debianReleases";
+import { describeDefault, findDifferingDefaults, isSameDefault } from "./defaultDifferences";
 import { findDifferingParameters } from "./mainCf";
 import { isOwnFile } from "./ownFiles";
 import { isSameFile, isSameParameter, isSameService } from "./sameValue";
@@ -85,6 +86,13 @@ function listAspects(setups: Setups, perNode: PerNodeValues | undefined): Aspect
         (perNode === undefined && [a, b].every((setup) => mayBeUnrecordedPerNode(name, setup))),
       describe: (setup) => describeParameter(name, setup, secret),
     }));
+  const defaults = findDifferingDefaults(all).map((name): Aspect => ({
+    subject: name,
+    heading: `main.cf, ${name}`,
+    concerns: (setup) => !(name in setup.main),
+    isSame: (a, b) => isSameDefault(name, a, b),
+    describe: (setup) => describeDefault(name, setup),
+  }));
   const services = keysOf("master").map((key): Aspect => ({
     subject: `the service ${key}`,
     heading: `master.cf, ${key}`,
@@ -105,7 +113,7 @@ function listAspects(setups: Setups, perNode: PerNodeValues | undefined): Aspect
     isSame: (a, b) => a.needs[what]!.isMet === b.needs[what]!.isMet,
     describe: (setup) => (setup.needs[what]!.isMet ? "installed" : "missing"),
   }));
-  return [...parameters, ...services, ...files, ...needs, ...listSurroundingAspects(all)];
+  return [...parameters, ...defaults, ...services, ...files, ...needs, ...listSurroundingAspects(all)];
 }
 
 /**

@@ -17,6 +17,8 @@ export interface PostfixSetup {
   readonly main: Readonly<Record<string, string>>;
   /** All parameters, with their defaults and with references expanded. */
   readonly effective: Readonly<Record<string, string>>;
+  /** The defaults that refer to other parameters, as `postconf -d` prints them. */
+  readonly computedDefaults: Readonly<Record<string, string>>;
   /** The values of the parameters that name a file which has their value, such as /etc/mailname. */
   readonly indirect: Readonly<Record<string, string>>;
   /** The services as `postconf -M` prints them, keyed by "service/type". */

@@ -81,7 +81,9 @@ for (const suite of bothSuites("bookworm"))
         assert.deepEqual({ code, stdout }, { code: 0, stdout: "" }, stderr);
         assert.equal(await sh(lab, original, listFiles), files);
         for (const pattern of listed) assert.match(stderr, pattern);
-        for (const name of differences) assert.ok(stderr.includes(`\n- ${name}: It `), name);
+        // Postfix 3.7 and 3.10 have different defaults for these.
+        const changed = [...differences, "smtpd_forbid_bare_newline", "smtpd_forbid_unauth_pipelining"].sort();
+        for (const name of changed) assert.ok(stderr.includes(`\n- ${name}: It `), name);
 
         project.writeProgram(program(trial));
         const up = succeeded(await project.up());
@@ -97,7 +99,7 @@ for (const suite of bothSuites("bookworm"))
         const names = Object.keys({ ...before, ...after }).sort();
         assert.deepEqual(
           names.filter((name) => before[name] !== after[name]),
-          differences,
+          changed,
         );
         assert.deepEqual(await settingsOf(lab, original), after);
         for (const node of [blank, original]) assert.deepEqual(await probe(lab, node, probes), probes, node);

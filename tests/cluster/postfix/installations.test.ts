@@ -3,7 +3,7 @@ import { newCluster } from "../../resources/fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isSetupProgram } from "../../../harness/generated/postfixSetup";
-import { newInstallation, type Installation } from "../../../harness/postfix/installation";
+import { newInstallation, settleDefaults, type Installation } from "../../../harness/postfix/installation";
 import { labObstacles, obstaclesMessage } from "../../../lab";
 import { writeRevisionCommand } from "../../../provider/src/cluster/nodes/fileRevisions";
 import { pythonCommand } from "../../../provider/src/common/python";
@@ -40,16 +40,18 @@ test("what Debian 12 and 13 install, and what the upgrade changes, is no differe
     await upgraded.sh(`sed s/node-01/node-03/ >/etc/postfix/${name}`, await older.sh(`cat /etc/postfix/${name}`));
   await upgraded.sh(configurePackage("3.7.11-0+deb12u1"));
   assert.match(await upgraded.sh("postconf -n"), /^compatibility_level = 3.6\ncyrus_sasl_config_path = /m);
-  for (const pair of [
-    [older, newer],
-    [older, upgraded],
-    [upgraded, newer],
-  ])
-    assert.deepEqual(await differences(pair), []);
+  assert.deepEqual(await differences([upgraded, newer]), []);
+  assert.deepEqual(
+    await differences([older, newer, upgraded]),
+    ["smtpd_forbid_bare_newline", "smtpd_forbid_unauth_pipelining"],
+    "but the defaults of Postfix that a client notices are",
+  );
+  for (const { sh } of [newer, upgraded]) await sh(settleDefaults);
+  for (const other of [newer, upgraded]) assert.deepEqual(await differences([older, other]), []);
 
   await t.test("nor is a Debian 13 without ssl-cert, until the user has a certificate", async () => {
     await newer.sh(`rm /etc/ssl/*/ssl-cert-snakeoil.* /etc/postfix/main.cf; ${configurePackage()}
-      echo node-02.lab.example >/etc/mailname`);
+      echo node-02.lab.example >/etc/mailname; ${settleDefaults}`);
     assert.doesNotMatch(await newer.sh("postconf -n"), /tls/);
     assert.deepEqual(await differences([older, newer, upgraded]), []);
     for (const { sh } of [older, newer]) await sh("postconf -e smtpd_tls_cert_file=/c smtpd_tls_key_file=/k");
@@ -71,6 +73,7 @@ test("tables and files are compared by what Postfix gets from them", needsRoot, 
       for cache in /var/lib/postfix/smtp_scache.db /var/log/postfix.log; do head -c 99 /dev/urandom >$cache; done
       postconf -e smtp_sasl_password_maps=hash:/etc/postfix/passwords transport_maps=proxy:hash:/etc/postfix/transport \
         relay_domains=/etc/postfix/domains maillog_file=/var/log/postfix.log`);
+  await other.sh(settleDefaults);
   await other.sh(`cd /etc/postfix; printf '# Ours\\nb.example\\n  you:canary\\na.example\\tme:canary\\n' >passwords
     postmap passwords; rm transport`);
   // The address is on neither machine.
@@ -90,6 +93,15 @@ test("tables and files are compared by what Postfix gets from them", needsRoot, 
     ["myorigin", ...files.filter((path) => !path.endsWith("passwords"))],
     "a file that the login may not read is no difference",
   );
+});
+
+test("a parameter that only mynetworks refers to is compared", needsRoot, async (t) => {
+  const machines = [await newInstallation(t, "trixie", "node-01"), await newInstallation(t, "trixie", "node-02")];
+  for (const { sh } of machines) await sh("postconf -e 'mynetworks=127.0.0.0/8 $office'");
+  await machines[0]!.sh("postconf -e office=10.1.0.0/16");
+  assert.deepEqual(await differences(machines), ["office"]);
+  await machines[1]!.sh("postconf -e office=10.1.0.0/16 default_destination_recipient_limit=9");
+  assert.deepEqual(await differences(machines), ["default_destination_recipient_limit"], "and no default that follows");
 });
 
 test("a rollout records its perNode parameters for the comparison", needsRoot, async (t) => {

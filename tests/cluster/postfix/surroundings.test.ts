@@ -1,7 +1,7 @@
 /** What Postfix looks up outside of its configuration, on the real packages of Debian 12 and 13. */
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { newInstallation, type Installation } from "../../../harness/postfix/installation";
+import { newInstallation, settleDefaults, type Installation } from "../../../harness/postfix/installation";
 import { labObstacles, obstaclesMessage } from "../../../lab";
 import { adoptPostfix } from "../../../provider/src/adopt/postfix";
 import { formatListing } from "../../../provider/src/adopt/postfix/listing";
@@ -17,6 +17,7 @@ const needsRoot = { skip: obstacles.length > 0 && obstaclesMessage(obstacles) };
 async function twoMachines(t: TestContext) {
   const machines = [await newInstallation(t, "bookworm", "node-01"), await newInstallation(t, "trixie", "node-02")];
   const [old, fresh] = machines as [Installation, Installation];
+  await fresh.sh(settleDefaults);
   return {
     old,
     fresh,

@@ -4,6 +4,7 @@ import { describeMoves, planMoves, rewriteConfiguration, rewritePaths } from "./
 import { readNamedFiles } from "./namedFiles";
 import { describeNeeds } from "./needs";
 import { note } from "./note";
+import { findRelayRisks } from "./relaying";
 import { findSecretSettings } from "./secrets";
 import type { Server } from "./server";
 import { describeServers } from "./servers";
@@ -50,6 +51,7 @@ export async function adoptPostfix(server: Server): Promise<AdoptedPostfix> {
       ...carried.notes,
       ...describeMoves(carried.files, moves, settings, configuration),
       ...declared.notes,
+      ...findRelayRisks(settings, declared, moves),
       ...[...secretSettings].map((name) => note("check", name, exposure)),
     ],
   };

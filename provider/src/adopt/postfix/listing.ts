@@ -9,6 +9,7 @@ const headings: Readonly<Record<Note["topic"], string>> = {
   service: "Services that Postfix needs:",
   other: "Each node also needs:",
   changed: "Different from the server:",
+  default: "Defaults that depend on the version of Postfix:",
   check: "Check whether this is right for every node:",
   missing: "Not carried over:",
 };

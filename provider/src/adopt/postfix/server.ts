@@ -35,6 +35,8 @@ export interface ServerSettings extends Configuration {
   readonly isDebian: boolean;
   /** The values of myhostname, mydomain and mynetworks, which Postfix can derive from the machine. */
   readonly derived: ReadonlyMap<string, string>;
+  /** All parameters, as `postconf -x` expands them. It may be incomplete if `derived` lacks mynetworks. */
+  readonly effective: ReadonlyMap<string, string>;
   /** The names in main.cf that are no parameters, and that nothing refers to. */
   readonly unused: readonly string[];
   readonly listeners: readonly Listener[];
@@ -117,8 +119,8 @@ export interface Server {
 
 type SettingsReply =
   | { readonly problem: "absent" | "unreadable" }
-  | (Omit<ServerSettings, "main" | "master" | "defaults" | "derived"> &
-      Readonly<Record<"main" | "master" | "defaults" | "derived", string>>);
+  | (Omit<ServerSettings, "main" | "master" | "defaults" | "derived" | "effective"> &
+      Readonly<Record<"main" | "master" | "defaults" | "derived" | "effective", string>>);
 
 export function serverOverSsh(host: Host): Server {
   const survey = <Reply>(args: readonly string[], stdin?: string): Promise<Reply> =>
@@ -169,6 +171,7 @@ function parseSettings(host: Host, reply: SettingsReply): ServerSettings {
     master: parseMasterCf(reply.master),
     defaults: new Map([...parseMainCf(reply.defaults), ...derived]),
     derived,
+    effective: parseMainCf(reply.effective),
   };
 }
 

@@ -1,6 +1,7 @@
 /** Decides which parameters and services the program declares, so that the server and a new node end up the same. */
 import { postfixSchema } from "../../resources/files/postfixSchema";
 import { installedParameters, installedServices, layoutParameters } from "./debian";
+import { compareDefaults } from "./defaults";
 import { note, type Note } from "./note";
 import { cyrusFolder } from "./references";
 import { allScopes, valueIn, wordsOf } from "./scopes";
@@ -31,6 +32,9 @@ export function declareSettings(
     main.set(name, value);
     notes.push(note("changed", name, `It is set to "${value}", which the server uses without that setting. ${why}`));
   }
+  const defaults = compareDefaults({ ...server, main: new Map([...server.main, ...configuration.main]) });
+  for (const [name, value] of defaults.kept) if (!main.has(name)) main.set(name, value);
+  notes.push(...defaults.notes);
   for (const name of [...installedParameters, ...server.main.keys()]) if (!main.has(name)) main.set(name, null);
   for (const key of installedServices) if (!master.has(key)) master.set(key, null);
   main.delete("config_directory");

@@ -76,7 +76,8 @@ def settings() -> Dict[str, object]:
     if not os.path.exists(POSTCONF) or not os.path.exists(FOLDER + "/main.cf"):
         return {"problem": "absent"}
     # postconf fails if it has to derive mynetworks while inet_interfaces names an address that is on another machine.
-    # So each of the two is read while the other is overridden.
+    # So each of the two is read while the other is overridden. Each look also lacks the user's own parameters that
+    # only the overridden one refers to.
     most = run(POSTCONF, "-n", "-o", "mynetworks=")
     rest = run(POSTCONF, "-n", "-o", "inet_interfaces=loopback-only")
     defaults = run(POSTCONF, "-d")
@@ -85,11 +86,12 @@ def settings() -> Dict[str, object]:
         return {"problem": "unreadable"}
     unused = [set(re.findall(r"main\.cf: unused parameter: ([\w.-]+)=", one.log)) for one in (most, rest)]
     lines = [line for line in most.output.split("\n") if not line.startswith("mynetworks =")]
-    lines += [line for line in rest.output.split("\n") if line.startswith("mynetworks =")]
+    lines += [line for line in rest.output.split("\n") if not line.startswith("inet_interfaces =")]
     return {
-        "main": "\n".join(lines),
+        "main": "\n".join(sorted(set(lines))),
         "master": master,
         "defaults": defaults.output,
+        "effective": run(POSTCONF, "-x").output,
         "derived": run(POSTCONF, "-x", "-o", "mynetworks=", "myhostname", "mydomain").output
         + run(POSTCONF, "-x", "mynetworks").output,
         "unused": sorted(unused[0] & unused[1]),

@@ -25,16 +25,19 @@ from pulumi_pacemaker.postfix.surroundings import find_surroundings
 NETWORKS = "@mynetworks@"
 
 
+def read_without(source: str, name: str, value: str, *options: str) -> Dict[str, str]:
+    """Reads main.cf while one parameter is overridden. That hides the user's own ones that only it refers to."""
+    main = assignments(postconf(source, "-n", *options, "-o", f"{name}={value}"))
+    return {key: text for key, text in main.items() if key not in (name, "config_directory")}
+
+
 def read_networks(source: str, *options: str) -> Dict[str, str]:
-    return assignments(postconf(source, "-n", *options, "-o", "inet_interfaces=loopback-only", "mynetworks"))
+    return read_without(source, "inet_interfaces", "loopback-only", *options)
 
 
 def read_main(source: str) -> Dict[str, str]:
     """postconf computes an unset mynetworks, and fails if inet_interfaces names an address that is on another node."""
-    main = assignments(postconf(source, "-n", "-o", "mynetworks="))
-    for name in ("mynetworks", "config_directory"):
-        main.pop(name, None)
-    return {**main, **read_networks(source)}
+    return {**read_without(source, "mynetworks", ""), **read_networks(source)}
 
 
 def read_indirect(effective: Dict[str, str], declared: Dict[str, str]) -> Dict[str, str]:
@@ -86,7 +89,8 @@ def read_setup(request: Dict[str, Any], scratch: str) -> Dict[str, object]:
     options = [(key.rpartition("/")[2], value) for key, value in assignments(read("-Px")).items()]
     # What main.cf sets comes first, so that a need is attributed to it and not to a default that refers to it.
     settings = [*sorted(effective.items(), key=lambda setting: setting[0] not in main), *options]
-    names = [request["node"], socket.gethostname(), *postconf(scratch, "-d", "-h", "myhostname")]
+    defaults = assignments(postconf(source, "-d"))
+    names = [request["node"], socket.gethostname(), defaults["myhostname"]]
     uses = named_uses(settings, [name for name in request["listParameters"] if name != "myorigin"])
     if "smtpd" in cyrus_users(settings):
         uses += [Use(path, "texthash") for path in server_files(dict(settings), declared)]
@@ -97,6 +101,7 @@ def read_setup(request: Dict[str, Any], scratch: str) -> Dict[str, object]:
         "names": names,
         "main": main,
         "effective": effective,
+        "computedDefaults": {name: value for name, value in defaults.items() if "$" in value},
         "indirect": read_indirect(effective, declared),
         "master": master,
         "files": files,
