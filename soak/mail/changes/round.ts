@@ -39,11 +39,12 @@ async function hasQueuedMail(lab: Lab): Promise<boolean> {
 
 /** Waits until the queues are empty, so that a bounce notice has arrived too. */
 async function awaitDelivery(lab: Lab): Promise<void> {
-  // A message that moves between two queues can escape one look.
-  await pollUntil(
-    Date.now() + deliverySeconds * 1000,
-    async () => !(await hasQueuedMail(lab)) && !(await hasQueuedMail(lab)),
-  );
+  await pollUntil(Date.now() + deliverySeconds * 1000, async () => {
+    // A new qmgr postpones a message that an old smtp still has. Without new mail, it looks again only after 300 s.
+    await onEveryNode(lab, "postqueue -f 2>/dev/null || :");
+    // A message that moves between two queues can escape one look.
+    return !(await hasQueuedMail(lab)) && !(await hasQueuedMail(lab));
+  });
 }
 
 /** Returns the first lines in which each node's Postfix has refused, bounced or complained since then. */
