@@ -131,6 +131,9 @@ test("checks whether Postfix would listen at an address that the node has", () =
     findListeningProblems(settings({ inet_interfaces: value }, services), ip).map(({ text }) => text);
   assert.deepEqual(why("$myhostname, localhost"), []);
   assert.deepEqual(why("192.0.2.9", [`${ip}:smtp inet n - y - - smtpd`]), []);
+  for (const host of ["0.0.0.0", "mail.example.org"])
+    assert.deepEqual(why("localhost", [`${host}:smtp inet n - y - - smtpd`]), [], host);
+  assert.equal(why("localhost", ["127.0.0.1:10025 inet n - y - - smtpd"]).length, 1);
   for (const value of ["loopback-only", "localhost", "192.0.2.9"])
     assert.match(why(value).join(), /^inet_interfaces is/, value);
 });

@@ -51,6 +51,10 @@ export interface Distribution {
   readonly postfixDaemonFolder: string;
   /** The script that fills Postfix's chroot jail. */
   readonly jailScript: string | null;
+  /** The script with which an administrator can fill the jail. Postfix's unit runs it if it exists. */
+  readonly jailHook: string | null;
+  /** The script with which Postfix's unit builds the tables of aliases, if the installation does not. */
+  readonly aliasScript: string | null;
   readonly pacemakerDaemonFolder: string;
   readonly sbdSettingsFile: string;
   /** The patterns of the files that configure addresses, apart from those of systemd and NetworkManager. */

@@ -129,10 +129,11 @@ export function findListeningProblems(
 ): { readonly parameter: string; readonly text: string }[] {
   const interfaces = splitList(parameters.get("inet_interfaces") ?? "all");
   // Only the node can resolve a host name, so assume that any host name may resolve to the address.
-  const mayListen = interfaces.some((entry) => entry === "all" || isHostName(entry) || matchesAddress(entry, ip));
-  const isBound = findSettingsBoundTo({ parameters, services }, ip).length > 0;
+  const mayListen = [...interfaces, ...services.flatMap(hostOfService)].some(
+    (entry) => isHostName(entry) || [ip, isIPv6(ip) ? "::" : "0.0.0.0"].some((one) => matchesAddress(entry, one)),
+  );
   return [
-    ...(mayListen || isBound
+    ...(mayListen || interfaces.includes("all")
       ? []
       : [
           {
@@ -177,6 +178,12 @@ export const parseInterfaceAddresses = (interfaces: string): string[] =>
 export const addressChangeAdvice =
   `Change it in three steps, each with its own "pulumi up": remove the address from the Postfix configuration (inet_interfaces = all), change the ` +
   `address, then add the new one to the configuration. Nothing was changed.`;
+
+/** Returns the host in the name of an inet service. Such a service does not depend on inet_interfaces. */
+function hostOfService(line: string): string[] {
+  const [service = "", serviceType] = line.trim().split(/\s+/);
+  return serviceType === "inet" && service.includes(":") ? [service.slice(0, service.lastIndexOf(":"))] : [];
+}
 
 function findProtocolProblems(parameters: PostfixSettings["parameters"], ip: string): string[] {
   const protocols = splitList(parameters.get("inet_protocols") ?? "all");

@@ -54,7 +54,7 @@ export interface PostfixArgs {
    * none.
    *
    * @example
-   * master: { "submission/inet": "n - y - - smtpd -o smtpd_tls_security_level=encrypt" }
+   * master: { "submission/inet": "n - n - - smtpd -o smtpd_tls_security_level=encrypt" }
    */
   master?: pulumi.Input<Record<string, pulumi.Input<string | null>> | undefined>;
   /**

@@ -38,6 +38,10 @@ function describeFinding({ kind, subject }: TrialFinding): string {
       return `${subject} names a transport that does not exist, so Postfix would defer its mail`;
     case "transport":
       return `${subject} names a transport that does not exist, as before the change, so Postfix defers its mail`;
+    case "new-jail":
+      return `${subject} would resolve no names, because nothing fills its chroot jail`;
+    case "jail":
+      return `${subject} resolves no names, as before the change, because nothing fills its chroot jail`;
     case "new-server":
       return `the change makes Postfix depend on ${server} that it cannot reach`;
     case "awaited-server":
@@ -75,7 +79,7 @@ export function postfixTrial({ folder, paths, pathsOfOthers, expectation, warn, 
       ...paths,
     ],
     live: pythonCommand("-c", programOf("trial.live", scale), folder),
-    refusing: ["fails", "worse", "new-server", "new-transport"],
+    refusing: ["fails", "worse", "new-server", "new-transport", "new-jail"],
     inPreview(finding) {
       // Any resource of the program, also one of another provider, may start the server before the rollout.
       if (finding.kind === "new-server") return { ...finding, kind: "awaited-server" };

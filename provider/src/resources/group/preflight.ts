@@ -5,6 +5,7 @@ import type { ChangeRequest } from "../../lifecycle/resourceType";
 import { groupPreviewCommands } from "../../preview/resourcePreview";
 import { adoptionBaseline, desiredGroup, toDeclaredGroup, withWaitingMembersInError } from "./plan";
 import { checkQueuedMail } from "./postfix/checks";
+import { checkPostfixListens } from "./postfix/listening";
 import type { Inputs } from "./schema";
 
 export async function preflightGroup({
@@ -15,6 +16,7 @@ export async function preflightGroup({
   const { cib, status } = await observeShared(session);
   const previousOfSameObject = previousIfSameObject(inputs, previous);
   await checkQueuedMail(session, { cib, status }, inputs, previousOfSameObject, previousOfSameObject?.members);
+  if (!previous && !cib.groups.has(inputs.resourceId)) await checkPostfixListens(session, inputs);
   withWaitingMembersInError(cib, inputs, () =>
     groupPreviewCommands(
       withoutReplaced(cib, inputs, previous),

@@ -18,7 +18,7 @@ import {
 import { checkCrashReport, withCrashReport } from "./crashReport";
 import { deriveChange, desiredPrimitive, planUnit, registrationOf, unitOfAgent } from "./plan";
 import { recordVerifySync } from "./postfix/acceptedDifferences";
-import { checkPostfix, checkSpoolOnNewNodes } from "./postfix/checks";
+import { checkPlannedPostfix, checkPostfix, checkSpoolOnNewNodes } from "./postfix/checks";
 import { assertUnitChangeStrandsNoMail, readQueuesOutput } from "./postfix/mailQueues";
 import type { Inputs, State, UnitState } from "./schema";
 import { findServiceNode, withoutNode } from "./takeover";
@@ -56,7 +56,12 @@ async function registerUnit(
       inputs.followWrapper === true,
       session.reporter.warnOnce,
     ));
-  await checkPostfix(session, before.status, inputs, units.unit);
+  await (session.isShadow && !previous ? checkPlannedPostfix : checkPostfix)(
+    session,
+    before.status,
+    inputs,
+    units.unit,
+  );
   const servingNode = await findServiceNode(session, before.cib, inputs, units);
   const wanted = { ...desiredPrimitive(inputs, previous, units), servingNode };
   const unitChange = deriveChange(before.cib, inputs, previous, wanted);

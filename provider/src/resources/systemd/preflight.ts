@@ -11,7 +11,7 @@ import { planPrimitive } from "../../plan/primitive";
 import { warmUpConnections } from "../../preview/warmUp";
 import { checkCrashReport, describeCrashReport } from "./crashReport";
 import { deriveChange, desiredPrimitive, isSameUnit, registrationOf, toDeclaredPrimitive } from "./plan";
-import { checkPostfix, warnOfChangedPostfix } from "./postfix/checks";
+import { checkPlannedPostfix, checkPostfix, warnOfChangedPostfix } from "./postfix/checks";
 import { assertUnitChangeStrandsNoMail } from "./postfix/mailQueues";
 import type { Inputs } from "./schema";
 import { checkServiceTakeover } from "./takeover";
@@ -42,7 +42,7 @@ export async function preflightUnit({
     isQuiet ? ignoreWarning : session.reporter.warnOnce,
   );
   if (isCreatedNext) session.journal.checks.recordUnit(resourceId, cib, units);
-  await checkPostfix(session, status, inputs, units.unit);
+  await (previous ? checkPostfix : checkPlannedPostfix)(session, status, inputs, units.unit);
   await checkServiceTakeover(session, cib, inputs, units);
   await warnOfChangedPostfix(session, inputs, previous);
   const wanted = toDeclaredPrimitive(inputs, units.unit, units.declared);

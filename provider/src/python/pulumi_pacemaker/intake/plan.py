@@ -11,6 +11,7 @@ from pulumi_pacemaker.intake.parts import Part, certificate_part, queue_part, re
 from pulumi_pacemaker.intake.ports import is_open
 from pulumi_pacemaker.intake.standalone import CLIENT_DOMAIN
 from pulumi_pacemaker.intake.visit import Request
+from pulumi_pacemaker.postfix.aliases import built_at_start
 from pulumi_pacemaker.postfix.configuration import (
     PARAMETERS,
     Configuration,
@@ -39,6 +40,7 @@ RELOAD_SECONDS = 10
 DEFAULTS = [
     *ADDRESS_CLASSES,
     *ADDRESS_CLASSES.values(),
+    "alias_database",
     "anvil_rate_time_unit",
     "mydomain",
     "postscreen_greet_wait",
@@ -87,7 +89,10 @@ def parts_of(request: Request, plan: Plan) -> List[Part]:
     origin = Origin(settings["mail_owner"], queue, plan.folder, [request.address.partition("%")[0]])
     files = [([queue], queue_part(settings))]
     of_classes = items(" ".join(settings[name] for pair in ADDRESS_CLASSES.items() for name in pair))
+    unbuilt = built_at_start(plan.folder, settings["alias_database"]) if is_stopped else []
     for table in file_tables(services, configuration):
+        if any(table == f"{one.kind}:{one.path}" for one in unbuilt):
+            continue
         lists_recipients = table in of_classes or f"proxy:{table}" in of_classes
         files.append(([table.partition(":")[2]], table_part(table, origin, lists_recipients)))
     for own in filter(demands_tls, [one.settings for one in receivers(services, configuration)]):

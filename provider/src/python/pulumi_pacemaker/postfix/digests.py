@@ -82,13 +82,17 @@ def is_missing(path: str) -> bool:
 
 
 class Digester:
-    def __init__(self, own_name: str, declared: Dict[str, str], tools_folder: str) -> None:
-        """`own_name` is a pattern, and `tools_folder` has a main.cf with which postmap works on any node."""
+    def __init__(self, own_name: str, declared: Dict[str, str], tools_folder: str, unbuilt: Sequence[Use] = ()) -> None:
+        """`own_name` is a pattern, and `tools_folder` has a main.cf with which postmap works on any node.
+
+        The tables in `unbuilt` count by their source, because the start of Postfix builds them.
+        """
         self.own_name = re.compile(own_name, re.IGNORECASE)
         self.declared = declared
         self.tools_folder = tools_folder
         # The entries of the built tables that were listed, by path.
         self.built: Dict[str, List[str]] = {}
+        self.unbuilt = unbuilt
 
     def digest_all(self, uses: Sequence[Use]) -> Dict[str, Optional[Digests]]:
         """Returns a SetupFile (postfix/sync.ts) for each of the files, and for those that they name."""
@@ -107,7 +111,8 @@ class Digester:
         if path in self.declared:
             return {"source": ["declared"]}, self.declared[path]
         # Postfix 3.11 may open a table under another type than the one that is named.
-        if all(is_missing(path + ending) for ending in (BUILT.values() if kind in BUILT else [""])):
+        endings = BUILT.values() if kind in BUILT and use not in self.unbuilt else [""]
+        if all(is_missing(path + ending) for ending in endings):
             return None, ""
         digests: Digests = {}
         text = ""

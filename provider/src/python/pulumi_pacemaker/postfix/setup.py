@@ -12,6 +12,7 @@ import tempfile
 from typing import Any, Dict, Iterator, List
 
 from pulumi_pacemaker.base.distributions import distributions
+from pulumi_pacemaker.postfix.aliases import built_at_start
 from pulumi_pacemaker.postfix.configuration import assignments, postconf
 from pulumi_pacemaker.postfix.digests import Digester, Use, is_missing, named_uses
 from pulumi_pacemaker.postfix.instance import last_line
@@ -94,7 +95,8 @@ def read_setup(request: Dict[str, Any], scratch: str) -> Dict[str, object]:
     uses = named_uses(settings, [name for name in request["listParameters"] if name != "myorigin"])
     if "smtpd" in cyrus_users(settings):
         uses += [Use(path, "texthash") for path in server_files(dict(settings), declared)]
-    digester = Digester(own_name_pattern(names), declared, scratch)
+    unbuilt = built_at_start(folder, effective.get("alias_database", ""))
+    digester = Digester(own_name_pattern(names), declared, scratch, unbuilt)
     files = digester.digest_all(uses)
     return {
         "version": effective.get("mail_version", ""),

@@ -22,6 +22,7 @@ prepare() {
   locate
   findUnits "$@"
   copyConfiguration
+  buildMissingAliases
   STORAGE=$STORAGE$(missingMounts)
   [ -n "$STORAGE" ] || return 0
   forbidLocalDelivery

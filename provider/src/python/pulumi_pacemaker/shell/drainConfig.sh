@@ -38,6 +38,16 @@ copyConfiguration() {
   closePublicPorts
 }
 
+# On RHEL, only the start of Postfix's own unit builds the aliases, so a node that was never active lacks them.
+buildMissingAliases() {
+  for table in $(declared -hx alias_database | tr , ' '); do
+    source=${table#*:}
+    if [ -f "$source" ] && [ ! -e "$source.db" ] && [ ! -e "$source.lmdb" ] && [ ! -e "$source.cdb" ]; then
+      postalias -c "$FOLDER" "$table" >/dev/null 2>&1 || :
+    fi
+  done
+}
+
 # Mail that must be sent from an address of another node stays queued. Postfix before 3.7 sends it from another address.
 keepSourceAddresses() {
   enforce smtp_bind_address_enforce yes

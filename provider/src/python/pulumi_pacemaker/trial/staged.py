@@ -31,6 +31,7 @@ from pulumi_pacemaker.postfix.servers import Server, is_new, is_same, named_serv
 from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Address, Session
 from pulumi_pacemaker.trial import sandbox
 from pulumi_pacemaker.trial.dependencies import BYPASSES, dependencies_in
+from pulumi_pacemaker.trial.jail import judge_jails, services_in_empty_jail
 from pulumi_pacemaker.trial.throwaway import ThrowawayPostfix, is_fatal
 from pulumi_pacemaker.trial.transports import judge_transports, missing_transports
 from pulumi_pacemaker.trial.verdict import Expectation, judge_servers
@@ -48,7 +49,8 @@ class Change(NamedTuple):
     servers: List[Server]
     old_servers: List[Server]
     expectation: Expectation
-    transport_findings: List[Finding]
+    # What the files show without a trial.
+    findings: List[Finding]
 
 
 def failure(subject: str, log: List[str], replies: List[str]) -> Finding:
@@ -169,18 +171,20 @@ def run_trial(change: Change, origin: Origin, old_root: str, scratch: str) -> Li
 
 
 def read_change(expectation: str, folder: str, copy: str, *paths: str) -> Change:
-    new = read_configuration(folder, copy)
+    new = read_configuration(folder, copy, ["alias_database"])
     try:
         old = read_configuration(folder)
         old_servers, missing_before = named_servers(old), missing_transports(old)
+        jailed_before = services_in_empty_jail(old)
     except subprocess.CalledProcessError:
         # The change may be the repair of a configuration that postconf cannot read.
-        old_servers, missing_before = [], set()
+        old_servers, missing_before, jailed_before = [], set(), set()
     root = copy[: -len(folder)]
     expected = Expectation(**json.loads(expectation))
     expected = expected._replace(seconds=scaled(expected.seconds))
-    transports = judge_transports(missing_transports(new, root), missing_before)
-    return Change(folder, root, list(paths), new, named_servers(new), old_servers, expected, transports)
+    findings = judge_transports(missing_transports(new, root), missing_before)
+    findings += judge_jails(services_in_empty_jail(new, root), jailed_before)
+    return Change(folder, root, list(paths), new, named_servers(new), old_servers, expected, findings)
 
 
 def main() -> None:
@@ -194,7 +198,7 @@ def main() -> None:
     queue = "/proc/self/fd/%d" % os.open(settings["queue_directory"], os.O_RDONLY)
     origin = Origin(settings["mail_owner"], queue, scratch, expectation.addresses)
     findings = judge(change, list(filter(sockets_of, change.servers)), origin, expectation.seconds)
-    findings += change.transport_findings
+    findings += change.findings
     try:
         child = sandbox.fork_into_namespaces()
     except OSError as error:

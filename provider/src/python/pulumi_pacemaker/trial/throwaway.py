@@ -14,6 +14,7 @@ import threading
 import time
 from typing import Callable, Dict, Iterator, List, Optional
 
+from pulumi_pacemaker.postfix.aliases import built_at_start
 from pulumi_pacemaker.postfix.configuration import (
     Configuration,
     Service,
@@ -23,6 +24,7 @@ from pulumi_pacemaker.postfix.configuration import (
     postconf,
     socket_path,
 )
+from pulumi_pacemaker.postfix.digests import BUILT
 from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Address
 from pulumi_pacemaker.trial.sandbox import copy_permissions, copy_with_parents, replace_paths
 
@@ -85,11 +87,23 @@ class ThrowawayPostfix:
         os.chmod(scratch + "/log", 0o666)
         copies = {path: root + path for path in paths if os.path.isfile(root + path)}
         copies.update({f"{self.folder}/{name}": f"{scratch}/{name}" for name in ("main.cf", "master.cf")})
+        copies = {**self.build_aliases(root), **copies}
         replace_paths(own, scratch)
         for path in copies:
             # A declared file may be below the queue or the data directory, which are empty now.
             os.makedirs(os.path.dirname(path), exist_ok=True)
         replace_paths(copies, scratch)
+
+    def build_aliases(self, root: str) -> Dict[str, str]:
+        """Builds the tables that the node's start of Postfix would build. Returns each copy by its real path."""
+        copies = {}
+        for index, (path, kind) in enumerate(built_at_start(self.folder, self.settings["alias_database"])):
+            source = shutil.copy(root + path if os.path.isfile(root + path) else path, f"{self.scratch}/aliases{index}")
+            argv = ["/usr/sbin/postalias", "-c", self.scratch, f"{kind}:{source}"]
+            # If this fails, the trial reports the missing table.
+            if subprocess.call(argv, stderr=subprocess.DEVNULL) == 0:
+                copies[path + BUILT[kind]] = source + BUILT[kind]
+        return copies
 
     def make_directories(self) -> None:
         queue = self.scratch + "/queue"

@@ -23,6 +23,24 @@ export async function checkPostfix(
   if (standby === "hot") await assertPostfixSupportsHotStandby(session, status, resourceId, unit, addresses);
 }
 
+/**
+ * Like `checkPostfix`, for a preview or a dry run. The nodes of a new service may not have its declared configuration yet. That
+ * resource then checks hot standby itself, on its staged files.
+ */
+export function checkPlannedPostfix(
+  session: ClusterSession,
+  status: ClusterStatus,
+  inputs: Inputs,
+  unit: string,
+): Promise<void> {
+  const isCheckedByConfiguration = [session.program, session.program.original]
+    .flatMap((program) => program?.checkedResources() ?? [])
+    .some(({ inputs: { service, hotAddresses } }) => service === inputs.resourceId && hotAddresses !== undefined);
+  return isCheckedByConfiguration
+    ? assertPostfixInstanceExists(session, status, inputs.resourceId, unit)
+    : checkPostfix(session, status, inputs, unit);
+}
+
 /** Gives the warnings about the set-up on the nodes that the changed inputs call for. */
 export async function warnOfChangedPostfix(
   session: ClusterSession,
