@@ -128,7 +128,7 @@ for (const suite of bothSuites("bookworm"))
       const { code, stdout, stderr } = await adopt("--connection", "connection.json");
       t.diagnostic(stderr);
       assert.equal(code, 1, stderr);
-      const missing = stderr.split("Not carried over:\n")[1]!.trimEnd().split("\n");
+      const missing = stderr.split("Not carried over:\n")[1]!.split("\n\n")[0]!.trimEnd().split("\n");
       const expected = [
         /broken: The preview refuses it until you correct these in the program: line 1 /,
         /closed: It cannot be read: Permission denied/,
