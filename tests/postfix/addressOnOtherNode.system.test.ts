@@ -29,6 +29,7 @@ for (const one of ["main.cf", "master.cf"]) writeFileSync(join(folder, one), "")
  */
 const postconf = `case " $* " in
 *" -e "*) exit;;
+*" -d ") echo "myhostname = node-01.example.org"; exit;;
 *" -d "*|*" -m "*) ;;
 *mynetworks=*) unused="networks typing";;
 *inet_interfaces=*|*.check\\ *) unused="address typing";;
@@ -38,6 +39,8 @@ case " $* " in
 *" -n "*)
   for one in $unused; do echo "postconf: warning: ${folder}/main.cf: unused parameter: $one=1" >&2; done
   case "$*" in *" mynetworks") echo "mynetworks = 192.0.2.0/24"; exit;; esac
+  case "$*" in *" inet_interfaces=loopback-only")
+    printf '%s\\n' "inet_interfaces = loopback-only" "mynetworks = 192.0.2.0/24"; exit;; esac
   printf '%s\\n' "inet_interfaces = 192.0.2.25" "mynetworks =";;
 *" -M "*)
   # It calls itself as it was called.

@@ -238,6 +238,7 @@ describe("Postfix on Python 3.6", () => {
       "postconf",
       `case " $* " in
 *" -M "* | *" -Px "* | *" -e "*) ;;
+*" -d ") echo "myhostname = node-01.example.org" ;;
 *" -n "* | *" -x "*) printf '%s\\n' "relay_recipient_maps = texthash:${map}" "mail_version = 3.5.8" ;;
 *) echo ${node.root}/postfix ;;
 esac`,
