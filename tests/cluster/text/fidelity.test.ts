@@ -77,8 +77,11 @@ for (const suite of new Set(suites.map(oneSuite)))
         check: record("check"),
         activate: record("activate"),
       });
+      // To Postfix, "$(id)" is a variable, and an undefined one is refused.
+      const variables = [...text.replaceAll("$$", "").matchAll(/\$[{(]?(\w+)/g)].map((match) => match[1]!);
       await create("postfixConfiguration", "postfix", {
         main: {
+          ...Object.fromEntries(variables.map((name) => [name, ""])),
           mail_version: text,
           mail_release_date: { perNode: Object.fromEntries(lab.nodes.map(({ name }) => [name, text])) },
         },
