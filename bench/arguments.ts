@@ -70,7 +70,7 @@ results.svg and the tables of docs/reference/measurements.md.
                      keepalived       moves, crashes and dead links, with default and fast values, beside keepalived (slow)
                      hang             the same for a hung Postfix
                      smtp             up and destroy of an SmtpStack, beside pcs and Ansible
-                     cost             processor time, up and state of the README's program, beside only an address
+                     cost             processor time, up and state of the cold program, beside only an address
                      scale            many addresses (slow)
                      clusters         many clusters in one program (slow)
                      formation        from machines without a cluster to a greeting, beside pcs; a power cut (slow)

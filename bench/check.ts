@@ -1,10 +1,10 @@
-/** How long `explain --check` takes on the README's stack while it is healthy, for `bench:compare`. */
+/** How long `explain --check` takes on the cold program while it is healthy, for `bench:compare`. */
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { eventually } from "../harness/cluster";
 import { makeProject } from "../harness/cluster/project";
 import { runInLab, succeeded } from "../harness/cluster/pulumi";
-import { readmeInputs } from "../harness/delivery/stack";
+import { coldInputs } from "../harness/delivery/stack";
 import { program } from "../harness/postfix/stack";
 import { labReset, type Lab } from "../lab";
 
@@ -19,7 +19,7 @@ export async function prepareChecks(lab: Lab, nodeModules: string, cleanUp: (() 
   await labReset(lab);
   // The harness uses a test only to register what is to be done at its end.
   const context = { after: (work: () => void) => cleanUp.push(work) } as unknown as TestContext;
-  const project = await makeProject(context, lab, { program: program(readmeInputs), nodeModules });
+  const project = await makeProject(context, lab, { program: program(coldInputs), nodeModules });
   succeeded(await project.up());
   const connection = [
     ...lab.hosts.flatMap((host) => ["--host", host]),

@@ -2,7 +2,7 @@
 import { parseArgs } from "node:util";
 import { labReset, type Lab } from "../lab";
 import { smtpStack } from "../harness/cluster/stack";
-import { readmeInputs } from "../harness/delivery/stack";
+import { coldInputs } from "../harness/delivery/stack";
 import { program as stackProgram } from "../harness/postfix/stack";
 import type { Standby } from "../harness/postfix/standby";
 import { checkNames, prepareChecks } from "./check";
@@ -14,7 +14,7 @@ import { measurePlainFault, plainFaults } from "./moves";
 import { BenchProject } from "./project";
 import { program } from "./scale";
 import { onServiceNetwork } from "../lab/serviceNetwork";
-import { idle, measureReadme, readmeMeasures } from "./readmeStack";
+import { idle, measureCold, coldMeasures } from "./coldStack";
 
 const versions = ["before", "now"] as const;
 type Version = (typeof versions)[number];
@@ -117,14 +117,14 @@ export const comparisons = {
     { name: "preview of 300", verb: "preview", text: program(300) },
   ),
   creates: speedComparison(
-    { name: "up of the README's program", verb: "up", text: stackProgram(readmeInputs) },
+    { name: "up of the cold program", verb: "up", text: stackProgram(coldInputs) },
     { name: "up of 100 addresses", verb: "up", text: program(100) },
   ),
   check: { names: checkNames, prepare: prepareCheck },
   intake: outageComparison(intakeFaults, intakeFigure, measureOutage, { prepareLab: prepareForIntake }),
   moves: outageComparison(Object.keys(plainFaults), (standby, fault) => `${standby}, ${fault}`, measurePlainFault),
   readme: {
-    ...outageComparison(readmeMeasures, (standby, measure) => `${standby}, ${measure}`, measureReadme, {
+    ...outageComparison(coldMeasures, (standby, measure) => `${standby}, ${measure}`, measureCold, {
       hasServiceNetwork: true,
     }),
     unitOf: (name) => (name.endsWith(idle) ? "ms a second" : "s"),
@@ -142,10 +142,10 @@ export const compareUsage = `Usage: npm run bench:compare -- COMMIT [ROUNDS] [--
 Measures COMMIT and the working tree in turns on one lab, in 5 rounds by default.
 
   --only speed    an up of an SmtpStack, and a preview of 300 addresses (default)
-  --only creates  an up of the README's program, and one of 100 addresses
-  --only check    explain --check on the README's stack while it is healthy, with --host and in its project
+  --only creates  an up of the cold program, and one of 100 addresses
+  --only check    explain --check on the cold program while it is healthy, with --host and in its project
   --only moves    the outages of a planned move, a kill and a hang, cold and hot (slow)
-  --only readme   the same for the README's whole program, with a pulled cable, a dead port and its idle cost (slow)
+  --only readme   the same for the whole cold program, with a pulled cable, a dead port and its idle cost (slow)
   --only intake   the six outages of the part "intake" of npm run bench (slow)`;
 
 /** Returns undefined if the arguments are not valid. */

@@ -1,10 +1,10 @@
-/** What the README's program costs, beside a stack that has only an address. */
+/** What the cold program costs, beside a stack that has only an address. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fastTakeover } from "../examples/from-scratch/fastTakeover";
 import { onEveryNode } from "../harness/cluster";
-import { readmeInputs } from "../harness/delivery/stack";
+import { coldInputs } from "../harness/delivery/stack";
 import { awaitIdle } from "../harness/intake/stack";
 import { program } from "../harness/postfix/stack";
 import { labReset, type Lab } from "../lab";
@@ -20,8 +20,8 @@ const idleSeconds = 30;
 
 const inputs = {
   "only an address": {},
-  "the README's program": readmeInputs,
-  "with the fast values": { ...readmeInputs, ...fastTakeover.stack },
+  "the cold program": coldInputs,
+  "with the fast values": { ...coldInputs, ...fastTakeover.stack },
 };
 
 export async function settle(lab: Lab): Promise<void> {

@@ -1,6 +1,6 @@
 /** The names of the figures of the part "cost". */
 
-export const costPrograms = ["only an address", "the README's program", "with the fast values"] as const;
+export const costPrograms = ["only an address", "the cold program", "with the fast values"] as const;
 export const costMeasures = [
   "processor time of an idle node, ms a second",
   "the first `pulumi up`, seconds",

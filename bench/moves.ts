@@ -3,7 +3,7 @@ import { waitOnline, type Lab } from "../lab";
 import type { Standby } from "../harness/postfix/standby";
 import { underLoad } from "../harness/delivery/load";
 import { openSession } from "../harness/delivery/openSession";
-import { deliveryInputs, readmeInputs, recipient } from "../harness/delivery/stack";
+import { deliveryInputs, coldInputs, recipient } from "../harness/delivery/stack";
 import { hungPostfix } from "../harness/intake/conditions";
 import { makeSticky, restore } from "../harness/intake/stack";
 import { startRelay } from "../harness/mail/relay";
@@ -81,9 +81,9 @@ export const plainFaults: Readonly<Record<string, string>> = {
   hang: hungPostfix.apply,
 };
 
-/** Returns the outage without load, for the inputs of the README's program that release 0.3.0 knows. */
+/** Returns the outage without load, for the inputs of the cold program that release 0.3.0 knows. */
 export function measurePlainFault(lab: Lab, stack: LabStack, standby: Standby, fault: string): Promise<number> {
-  return stack.with({ ...readmeInputs, standby, healthCheck: { acceptsMail: true }, meta: undefined }, async () => {
+  return stack.with({ ...coldInputs, standby, healthCheck: { acceptsMail: true }, meta: undefined }, async () => {
     await makeSticky(lab);
     await restore(lab, standby);
     const node = await addressNode(lab);

@@ -1,4 +1,4 @@
-/** The README's stack on a `Cluster`. */
+/** The cold program on a `Cluster`. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { fastTakeover } from "../../examples/from-scratch/fastTakeover";
 import { designatedController, eventually } from "../../harness/cluster";

@@ -1,7 +1,8 @@
-/** The stack that the delivery rounds, their test and their bench deploy: the README's, with a relay. */
+/** The stack that the delivery rounds, their test and their bench deploy: the cold program, with a relay. */
 import { relayHost } from "../mail/relay";
 
-export const readmeInputs = {
+/** The inputs of the cold program, which docs/getting-started/first-use.md shows. It sets no standby. */
+export const coldInputs = {
   healthCheck: { acceptsMail: true, network: true },
   gracePeriod: "10s",
   autoDrain: true,
@@ -29,6 +30,6 @@ export interface DeliveryInputs {
 
 export const deliveryInputs = (standby: "cold" | "hot", main: object = {}): DeliveryInputs => ({
   standby,
-  ...readmeInputs,
+  ...coldInputs,
   postfix: { main: { ...relayingParameters, ...main } },
 });

@@ -1,18 +1,18 @@
-/** A cluster with the README's stack, with the default timeouts or with those of examples/from-scratch. */
+/** A cluster with the cold program, with the default timeouts or with those of examples/from-scratch. */
 import type { TestContext } from "node:test";
 import { fastTakeover } from "../../examples/from-scratch/fastTakeover";
 import type { Lab } from "../../lab";
 import { addServiceNetwork } from "../../lab/serviceNetwork";
 import { freshMachines, makeProject, oneSuite, onEveryNode, succeeded } from "../cluster";
 import { everywhere, waitForResults } from "../postfix/stack";
-import { deliveryInputs, readmeInputs } from "./stack";
+import { deliveryInputs, coldInputs } from "./stack";
 
 /** The program for machines that form no cluster yet. */
 export function takeoverProgram(isFast: boolean, standby: "cold" | "hot" = "hot", times?: object): string {
   const fast = isFast ? fastTakeover : undefined;
   const stack = {
     ...deliveryInputs(standby),
-    healthCheck: { ...readmeInputs.healthCheck, ...times },
+    healthCheck: { ...coldInputs.healthCheck, ...times },
     ...fast?.stack,
     strandedMail: "leave",
   };

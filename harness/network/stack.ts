@@ -1,4 +1,4 @@
-/** The README's stack on the service network, with an IPv6 address too, and what it looks like when all is well. */
+/** The cold program on the service network, with an IPv6 address too, and what it looks like when all is well. */
 import assert from "node:assert/strict";
 import type { Lab } from "../../lab";
 import {

@@ -12,8 +12,9 @@ import { REPO } from "../../harness/places";
 
 const readme = readFileSync(join(REPO, "README.md"), "utf8");
 
-test("the README's program has the inputs that the bench measures", () => {
-  const [, inputs = ""] = /new pacemaker\.SmtpStack\("smtp", \{\n([^]*?)\n\}\);/.exec(readme) ?? [];
+test("the program of first-use.md has the inputs that the bench measures", () => {
+  const page = readFileSync(join(REPO, "docs/getting-started/first-use.md"), "utf8");
+  const [, inputs = ""] = /new pacemaker\.SmtpStack\("smtp", \{\n([^]*?)\n *\}\);/.exec(page) ?? [];
   const shownInputs = inputs
     .split("\n")
     .map((line) => line.replace(/[\s"]|,$/g, ""))
@@ -45,7 +46,7 @@ describe("the README's figures are the recorded ones", () => {
   });
 
   test("in its text", () => {
-    const [idle, up] = costMeasures.map((one) => figures.median(costFigure("the README's program", one))?.toFixed(0));
+    const [idle, up] = costMeasures.map((one) => figures.median(costFigure("the cold program", one))?.toFixed(0));
     const claims = [
       [/first `pulumi up` takes (\S+) s/, up],
       [/idle node uses (\S+) ms/, idle],

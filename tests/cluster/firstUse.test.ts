@@ -19,14 +19,14 @@ import { read } from "../docs/pages";
 
 const page = "docs/getting-started/first-use.md";
 
-const readmeProgram = /```typescript\n(.*?)```/s.exec(read("README.md"))![1]!;
+const coldProgram = /```typescript\n(.*?)```/s.exec(read(page))![1]!;
 
 test("first-use.md leads from fresh nodes with RHEL's habits to a failover", async (t) => {
   const name = testLabName("rhel");
   await labDown(name);
   t.after(() => labDown(name));
   const lab = await labUp({ name, suite: "trixie", variant: "rhel", nodes: 2 }, console.log);
-  const project = await makeProject(t, lab, { program: readmeProgram, language: "typescript" });
+  const project = await makeProject(t, lab, { program: coldProgram, language: "typescript" });
   // The lab has two nodes, and the page names three.
   const connect = blockOf(page, "On your cluster", 1).replace(/^.*hosts\[2\].*\n/m, "");
   await onAdminHost(

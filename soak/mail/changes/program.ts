@@ -1,5 +1,5 @@
 /** Builds the program that has one side of every pair. */
-import { readmeInputs } from "../../../harness/delivery/stack";
+import { coldInputs } from "../../../harness/delivery/stack";
 import { program } from "../../../harness/postfix/stack";
 import type { Standby } from "../../../harness/postfix/standby";
 import type { Lab } from "../../../lab";
@@ -57,7 +57,7 @@ export function programOf(lab: Lab, standby: Standby, sides: readonly Side[], br
   const perNode = Object.fromEntries(lab.nodes.map(({ name }) => [name, name === brokenNode ? milter : ""]));
   return program({
     standby,
-    ...readmeInputs,
+    ...coldInputs,
     postfix: {
       main: { ...Object.fromEntries(merge(sides, "main", ", ")), spare_milter: { perNode } },
       master: Object.fromEntries(merge(sides, "master", " ")),

@@ -1,4 +1,4 @@
-/** The README's program while its name, its addresses and its keys change. The subtests build on each other. */
+/** The cold program while its name, its addresses and its keys change. The subtests build on each other. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {

@@ -1,4 +1,4 @@
-/** The README's program under load: nobody notices a planned move, faults are noticed, and every message arrives. */
+/** The cold program under load: nobody notices a planned move, faults are noticed, and every message arrives. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { underLoad } from "../../../harness/delivery/load";

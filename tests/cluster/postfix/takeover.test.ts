@@ -17,7 +17,7 @@ import {
 import { installPackage } from "../../../harness/cluster/packages";
 import { checkLine } from "../../../harness/commands/command";
 import { underLoad } from "../../../harness/delivery/load";
-import { readmeInputs, recipient } from "../../../harness/delivery/stack";
+import { coldInputs, recipient } from "../../../harness/delivery/stack";
 import { family } from "../../../harness/life/interrupt";
 import { missingAfter } from "../../../harness/mail/relay";
 import { nextHopLogin, startNextHop } from "../../../harness/migration/nextHop";
@@ -74,7 +74,7 @@ const cold = oneSuite("bookworm");
 test(`a running relay becomes a cold standby (${cold})`, async (t) => {
   const { lab, withoutErrors, unnoticed } = await startRelay(t, cold);
   const project = await makeProject(t, lab, { program: "" });
-  const declare = (inputs: object) => project.writeProgram(program({ ...readmeInputs, ...inputs }));
+  const declare = (inputs: object) => project.writeProgram(program({ ...coldInputs, ...inputs }));
 
   await unnoticed("a node that would treat mail differently refuses the update, and nothing is touched", async () => {
     const state = async () => [
@@ -159,7 +159,7 @@ test(`a running relay becomes a hot standby, and is taken over by the three part
     new pacemaker.LocationConstraint("not-third", { connection, resource: group, node: "node-03", score: -10 });`;
   const failing = { verify: { banner: "another" } };
   const project = await makeProject(t, lab, {
-    program: program({ ...readmeInputs, standby: "hot", postfix, ...failing }),
+    program: program({ ...coldInputs, standby: "hot", postfix, ...failing }),
   });
 
   await unnoticed("in hot standby, a failed update and a destroy leave it running", async () => {
@@ -169,7 +169,7 @@ test(`a running relay becomes a hot standby, and is taken over by the three part
   });
 
   await unnoticed("in hot standby, Postfix starts on the other nodes", async () => {
-    project.writeProgram(program({ ...readmeInputs, standby: "hot", postfix }));
+    project.writeProgram(program({ ...coldInputs, standby: "hot", postfix }));
     succeeded(await project.up());
     await assertTakenOver(project);
     await onEveryNode(lab, "pgrep -x master");

@@ -10,7 +10,7 @@
  * gets the program with every other resource type (format 2), and is reset before and afterwards. With the variant
  * `requires`, it gets a hot standby with required services instead (format 4), and with `acceptsMail` a cold standby
  * with a service on every node (format 5). With `agents`, it gets a health check, a grace period and the automatic drain
- * (format 6), and with `readme` the README's program with a `postfix` input (format 7). With `marks`, that program also
+ * (format 6), and with `readme` the cold program with a `postfix` input (format 7). With `marks`, that program also
  * has a fencing device that lacks the plug of node-02, and node-03 misses a change of the files (format 8). With
  * `takeover`, it gets a hot standby with `waitForFencing: false` and `verifySync: false` (format 9). Add the name to
  * `recordings` in recording.ts.
@@ -112,7 +112,7 @@ new pacemaker.LocationConstraint("smtp-location", {
 });
 `;
 
-const fromReadme = `
+const coldProgram = `
 const smtp = new pacemaker.SmtpStack("smtp", {
   connection, ip, cidrNetmask, healthCheck: { acceptsMail: true, network: true }, gracePeriod: "10s", autoDrain: true,
   meta: { "resource-stickiness": 100 },
@@ -123,7 +123,7 @@ new pacemaker.LocationConstraint("smtp-location", {
 });
 `;
 
-const withMarks = `${fromReadme}
+const withMarks = `${coldProgram}
 new pacemaker.StonithDevice("power", {
   connection, agent: "${fenceAgent.name}", hosts: { "node-01": "node-01", "node-02": "unwired", "node-03": "node-03" },
   options: { switch: "one", password: "${fenceAgent.password}" },
@@ -145,7 +145,7 @@ const variants: Readonly<Record<string, string>> = {
   requires: withRequires,
   acceptsMail: withAcceptsMail,
   agents: withAgents,
-  readme: fromReadme,
+  readme: coldProgram,
   marks: withMarks,
   takeover: withTakeover,
 };

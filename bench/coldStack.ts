@@ -1,5 +1,5 @@
-/** The outages and the idle cost of the README's program on the service network, for `bench:compare`. */
-import { readmeInputs } from "../harness/delivery/stack";
+/** The outages and the idle cost of the cold program on the service network, for `bench:compare`. */
+import { coldInputs } from "../harness/delivery/stack";
 import { hungPostfix } from "../harness/intake/conditions";
 import { restore } from "../harness/intake/stack";
 import { killPort, pullCable } from "../harness/network/faults";
@@ -16,15 +16,15 @@ import { plainFaults } from "./moves";
 
 export const idle = "an idle node";
 const networkFaults: Readonly<Record<string, typeof pullCable>> = { "pulled cable": pullCable, "dead port": killPort };
-export const readmeMeasures = [idle, ...Object.keys(plainFaults), ...Object.keys(networkFaults)];
+export const coldMeasures = [idle, ...Object.keys(plainFaults), ...Object.keys(networkFaults)];
 
 /** Ends with the gateway's next ARP reply, so that each fault waits equally long for the next test of the frames. */
 const awaitRound = `python3 -c "import socket
 port = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM); port.bind(('${serviceInterface}', 0x806)); port.settimeout(30)
 while port.recv(99)[7] != 2: pass"`;
 
-export function measureReadme(lab: Lab, stack: LabStack, standby: Standby, measure: string): Promise<number> {
-  return stack.with({ ...readmeInputs, standby }, async () => {
+export function measureCold(lab: Lab, stack: LabStack, standby: Standby, measure: string): Promise<number> {
+  return stack.with({ ...coldInputs, standby }, async () => {
     await restore(lab, standby);
     if (measure === idle) return idleMsPerSecond(lab);
     const node = await addressNode(lab);
