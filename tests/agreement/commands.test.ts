@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { secrecyOf } from "../../provider/src/common/secrecy";
+import { printable } from "../../provider/src/common/toolOutput";
 import { isUnannounced } from "../../provider/src/model/addresses";
 import { parseCib } from "../../provider/src/model/cib";
 import { hasOneCopy, parseReplicaState } from "../../provider/src/model/drbd/state";
@@ -17,6 +19,7 @@ interface Cases {
   readonly isUnannounced: Record<string, boolean>;
   readonly isFailingGrade: Record<string, boolean>;
   readonly hasOneCopy: Record<string, boolean>;
+  readonly maskedUrls: Record<string, string>;
   readonly patienceSeconds: number;
   readonly ownNames: { names: string[]; text: string; masked: string }[];
   readonly servingNodes: { name: string; status: string; nodes: string[]; failed: boolean }[];
@@ -42,6 +45,12 @@ test("in which states of DRBD the mail is on one disk", () =>
     const state = parseReplicaState(`7788: ${line}`);
     return state !== undefined && hasOneCopy(state);
   }));
+
+for (const [line, masked] of Object.entries(cases.maskedUrls))
+  test(`which part of a URL is a password: ${line}`, () => {
+    assert.equal(printable({}, line), masked);
+    assert.equal(secrecyOf({ kind: "text", value: line }) === "likely", masked.includes("[secret]"));
+  });
 
 test("how long mail may wait", () => assert.equal(patienceSeconds, cases.patienceSeconds));
 

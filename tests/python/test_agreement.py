@@ -7,6 +7,7 @@ from xml.etree import ElementTree
 
 import pytest
 
+from pulumi_pacemaker.base.findings import quotable
 from pulumi_pacemaker.check.alerts import PATIENCE_SECONDS
 from pulumi_pacemaker.check.replicas import has_one_copy
 from pulumi_pacemaker.decision.grades import fails
@@ -30,6 +31,11 @@ def test_which_grades_mean_that_a_node_fails(grade, expected):
 @pytest.mark.parametrize("line, expected", CASES["hasOneCopy"].items())
 def test_in_which_states_of_drbd_the_mail_is_on_one_disk(line, expected):
     assert has_one_copy(f"7788: {line}", "7788") == expected
+
+
+@pytest.mark.parametrize("line, masked", CASES["maskedUrls"].items())
+def test_which_part_of_a_url_is_a_password(line, masked):
+    assert quotable([line]) == [masked]
 
 
 def test_how_long_mail_may_wait():

@@ -1,5 +1,6 @@
 /** The one place that the output of a remote tool passes before it becomes a part of a message, a log or JSON. */
 import { indent } from "./reporter";
+import { maskEvidentSecrets } from "./secrecy";
 import { maskSecrets, type SecretSet } from "./secretSet";
 
 /** Where output comes from, usually a `Host`. Each host that a deployment has opened has the secrets of that run. */
@@ -15,7 +16,8 @@ export function printable({ secrets }: OutputSource, output: string): string {
   const text = output.trimEnd();
   if (text === "") return "";
   // Masking comes first, because a secret that has been cut is no longer found.
-  const lines = withoutXml(withoutTraceback(maskSecrets(text, secrets?.list() ?? []).split(/\r?\n/)));
+  const masked = maskEvidentSecrets(maskSecrets(text, secrets?.list() ?? []));
+  const lines = withoutXml(withoutTraceback(masked.split(/\r?\n/)));
   // A tool may name the cause at its start or at its end.
   const surplus = lines.length - maxLines;
   if (surplus > 1) lines.splice(maxLines / 2, surplus, `(${surplus} lines omitted)`);

@@ -131,7 +131,7 @@ export function planNodeSettings(
       // Turn a mode off by removing its attribute, as `pcs node unstandby` does.
       const valueToWrite = isMode(name) && value === modeOff ? "" : value;
       if (valueToWrite === "" && !(name in actual)) return [];
-      return valueToWrite !== "" && declared.isSecret?.(name)
+      return valueToWrite !== "" && declared.isSecret?.(name, valueToWrite)
         ? [setSecretAttribute(cib, settings, name, valueToWrite)]
         : [setNodeAttribute(node, name, valueToWrite)];
     }),

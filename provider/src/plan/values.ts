@@ -29,8 +29,8 @@ export interface DeclaredValues {
    * have an entry in `unset` are still compared by meaning.
    */
   readonly comparesAsText?: boolean;
-  /** Returns whether the value of this name is a secret, which messages must not show. */
-  readonly isSecret?: (name: string) => boolean;
+  /** Returns whether this value of this name is a secret, which messages must not show. */
+  readonly isSecret?: (name: string, value: string) => boolean;
 }
 
 /** The changes to make to name/value pairs, and the original values to record in the state. */
@@ -71,7 +71,7 @@ export function planOwnedValues(
       `${declared.what}: the cluster's values differ from what is declared:\n` +
         conflicting
           .map(([name, value]) =>
-            declared.isSecret?.(name)
+            [value, effective[name] ?? ""].some((one) => declared.isSecret?.(name, one))
               ? `- ${name} differs from the declared value\n`
               : `- ${name} is ${effective[name]}, but the program declares ${value}\n`,
           )

@@ -4,7 +4,7 @@ import { describeDefault, findDifferingDefaults, isSameDefault } from "./default
 import { findDifferingParameters } from "./mainCf";
 import { isOwnFile } from "./ownFiles";
 import { isSameFile, isSameParameter, isSameService } from "./sameValue";
-import { describeFile, describeParameter, describeService, findSecretParameters } from "./setupTexts";
+import { describeFile, describeParameter, describeService, hiddenParametersOf } from "./setupTexts";
 import { listSurroundingAspects } from "./surroundingAspects";
 import type { PerNodeValues, PostfixSetup } from "./sync";
 
@@ -73,7 +73,7 @@ function listAspects(setups: Setups, perNode: PerNodeValues | undefined): Aspect
   const all = [...setups.values()];
   const keysOf = (part: "main" | "master" | "files" | "needs"): string[] =>
     [...new Set(all.flatMap((setup) => Object.keys(setup[part])))].sort();
-  const secret = findSecretParameters(all);
+  const secret = hiddenParametersOf(all);
   const intended = findIntendedDifferences(setups, perNode);
   const parameters = keysOf("main")
     .filter((name) => !intended.includes(name))

@@ -4,7 +4,7 @@ import { maskSecrets } from "../../common/secretSet";
 import type { Rollout } from "../../files/rollout";
 import { postfixCheckScript } from "../../postfix/check";
 import { postfixFilePaths, type DeclaredPostfix, type MainValue } from "../../postfix/desiredFiles";
-import { mayHavePassword } from "../../postfix/setupTexts";
+import { findHiddenParameters, isHiddenService } from "../../postfix/secretSettings";
 import { programOf } from "../../python/program";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -36,10 +36,15 @@ export function postfixChecks(session: ClusterSession, postfix: DeclaredPostfix)
 
 /** Returns the parameters and services of whose values no part may be shown. */
 function findSecretSettings({ secrets }: ClusterSession, { main, master }: DeclaredPostfix): string[] {
-  const isSecret = (text: string): boolean =>
-    text.includes("$") && (mayHavePassword(text) || maskSecrets(text, secrets.list()) !== text);
-  return [...Object.entries(main), ...Object.entries(master)]
-    .filter(([name, value]) => /pass(word|wd)?$|_pw$/.test(name) || textsOf(value).some(isSecret))
+  const joined = (values: DeclaredPostfix["main"]): Map<string, string> =>
+    new Map(Object.entries(values).map(([name, value]) => [name, textsOf(value).join(" ")]));
+  const settings = { main: joined(main), master: joined(master) };
+  const hidden = findHiddenParameters([settings]);
+  const isHidden = (name: string, text: string): boolean =>
+    (settings.master.has(name) ? isHiddenService(text, hidden) : hidden.has(name)) ||
+    maskSecrets(text, secrets.list()) !== text;
+  return [...settings.main, ...settings.master]
+    .filter(([name, text]) => text.includes("$") && isHidden(name, text))
     .map(([name]) => name);
 }
 

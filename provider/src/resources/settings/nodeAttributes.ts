@@ -19,7 +19,7 @@ import {
 } from "../../plan/nodeAttributes";
 import { readAttributes } from "../../plan/primitive";
 import type { OwnedValues } from "../../plan/values";
-import { isSecretName } from "../../common/secretNames";
+import { isSecretOption } from "../../model/secrets";
 import type { NodeAttributesArgs, NodeAttributesOutputs } from "../../sdk/nodeAttributes";
 import { define, inputsOf } from "../../lifecycle/define";
 import { resolveOriginalValues, transferOriginalValue, withoutMarked } from "./ownedValues";
@@ -267,7 +267,7 @@ function planSettings(
       utilization: asStrings(settings.utilization),
       modes: declaredModes(settings),
       adopts: adopt === "update",
-      isSecret: isSecretName,
+      isSecret: isSecretOption,
     },
     owned,
     {
