@@ -78,6 +78,7 @@ const secretParameters: readonly (readonly [name: string, value: string])[] = [
   ["postscreen_dnsbl_sites", `${word}.zen.dq.spamhaus.net*2`],
   ["smtpd_client_restrictions", `reject_rbl_client ${word}.combined.mail.abusix.zone`],
   ["smtp_sasl_password_maps", `static:me:${word}`],
+  ["transport_maps", `pgsql://me:${word}@db`],
   ["old_hosts", `postgresql://me:${word}@db`],
   ...["old_bind_pw", "srs_secret", "api_token", "old_password", "dbpass", "dqs_key"].map(
     (name) => [name, word] as const,

@@ -36,9 +36,8 @@ export function formatRedactedPairs(values: Readonly<Record<string, string>>): s
 export function likelySecrets(name: string, value: string): string[] {
   // Such a value only says where a secret is, or whether one is used.
   const isSetting = /^(true|false|yes|no|on|off|(\w+:)?(\/[\w.-]+){2,})$/i.test(value);
-  if (/^pass(word|wd)$/i.test(name) || (isSecretOption(name) && !isSetting)) return [value];
   if (containsSecret(value)) return [value, ...secretPartsOf(value)];
-  return isSecretOption(name, value) && !isSetting ? [value] : [];
+  return /^pass(word|wd)$/i.test(name) || (isSecretOption(name, value) && !isSetting) ? [value] : [];
 }
 
 /** Returns the values in a CIB that look like secrets, whoever has written them. The CIB may be malformed. */

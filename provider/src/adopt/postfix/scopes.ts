@@ -42,6 +42,6 @@ export function findOwnParts({ main, master, defaults }: Configuration): Readonl
 /** Splits a list at its commas, blanks and braces. */
 export const wordsOf = (value: string): string[] => value.split(/[\s,{}]+/).filter(Boolean);
 
-/** Removes the entries of the tables that are written into a value, so that no part of them is taken for a name. */
+/** Removes the tables that are written into a value, and the URLs with a login, so that no part is taken for a name. */
 export const withoutInlineTables = (value: string): string =>
-  value.replace(/\b(static|inline|randmap):(\{(?:[^{}]|\{[^{}]*\})*\}|[^\s,]*)/g, "");
+  value.replace(/\b(static|inline|randmap):(\{(?:[^{}]|\{[^{}]*\})*\}|[^\s,]*)|(?<=:)\/\/[^\s/]*@[^\s,]*/g, "");
