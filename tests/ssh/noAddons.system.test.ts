@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { loginObstacle, thisMachine } from "../../harness/runner/needs";
 import { scratch } from "./scratch";
 
 /** Makes the native parts of ssh2 and of what it uses fail to load, and says that they were asked for. */
@@ -21,13 +22,19 @@ Module._load = function (name, ...rest) {
 };
 `;
 
-test("the contract holds without native addons", { timeout: 240_000 }, () => {
-  const folder = scratch();
-  const file = join(folder.path, "hook.cjs");
-  writeFileSync(file, hook);
-  const env = { ...process.env };
-  delete env.NODE_TEST_CONTEXT;
-  for (const part of ["contractFake.system.test.ts", "contractSshd.system.test.ts"]) {
+const servers = [
+  { server: "a fake server", part: "contractFake.system.test.ts", skip: false },
+  { server: "sshd", part: "contractSshd.system.test.ts", skip: loginObstacle(thisMachine()) },
+];
+
+for (const { server, part, skip } of servers)
+  test(`the contract with ${server} holds without native addons`, { timeout: 240_000, skip }, (t) => {
+    const folder = scratch();
+    t.after(folder.remove);
+    const file = join(folder.path, "hook.cjs");
+    writeFileSync(file, hook);
+    const env = { ...process.env };
+    delete env.NODE_TEST_CONTEXT;
     const { status, stdout, stderr } = spawnSync(
       process.execPath,
       ["-r", file, "--import", "tsx", join(__dirname, part)],
@@ -37,6 +44,4 @@ test("the contract holds without native addons", { timeout: 240_000 }, () => {
     assert.match(stderr, /kept back: .*sshcrypto\.node/);
     assert.match(stderr, /kept back: cpu-features/);
     assert.match(stdout, /^# pass [1-9]\d/m);
-  }
-  folder.remove();
-});
+  });

@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { Socket } from "node:net";
 import { join } from "node:path";
+import { loginObstacle, thisMachine } from "../../harness/runner/needs";
 import type { Connection } from "../../provider/src/common/connection";
 import { createPool } from "../../provider/src/ssh/pool";
 import { relay } from "./fake";
@@ -49,7 +50,7 @@ function ed25519Line(key: KeyObject): string {
   return `ssh-ed25519 ${blob.toString("base64")}`;
 }
 
-describe("behaviour that needs a real sshd", () => {
+describe("behaviour that needs a real sshd", { skip: loginObstacle(thisMachine()) }, () => {
   const pool = createPool({
     ...SHORT,
     tcp: 5_000,
@@ -251,8 +252,9 @@ describe("behaviour that needs a real sshd", () => {
     await until("it has ended", () => !runs());
   });
 
-  test("a server that is stopped while in use", async () => {
+  test("a server that is stopped while in use", async (t) => {
     const once = await startSshd({ authorized: [identity.public] });
+    t.after(() => once.stop());
     const pool = createPool({ ...SHORT, failureAlone: 0 });
     const { port, user, hostKey } = once;
     const connection = connectionTo(port, {

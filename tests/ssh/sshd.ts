@@ -79,7 +79,7 @@ export async function startSshd(options: {
     hostKey,
     log: () => log,
     async stop() {
-      if (child.exitCode === null) {
+      if (child.exitCode === null && child.signalCode === null) {
         const ended = new Promise((resolve) => child.once("exit", resolve));
         child.kill();
         await ended;
