@@ -49,8 +49,12 @@ describe(`three machines (${suite})`, () => {
     await query(lab, "node-02", `tar -cf ${secondDiskDevice} -C / etc/postfix; sync`);
     project.writeProgram(replicatedOn(clusterNodes));
     const { output } = failedWith(await update(project), "data in its first MiB");
-    await query(lab, "node-02", `tar -tf ${secondDiskDevice} etc/postfix/main.cf`);
+    assert.equal(
+      await query(lab, "node-02", `tar -tf ${secondDiskDevice} etc/postfix/main.cf`),
+      "etc/postfix/main.cf\n",
+    );
     await query(lab, "node-02", /"(wipefs [^"]+)" makes it blank/.exec(output)![1]!);
+    assert.equal(await query(lab, "node-02", `head -c 1M ${secondDiskDevice} | tr -d '\\0' | wc -c`), "0\n");
   });
 
   test("a spool on two of them moves to another pair with its mail", async () => {

@@ -74,11 +74,12 @@ test("first-use.md leads from fresh nodes with RHEL's habits to a failover", asy
 
   await t.test("root's mail on that node is delivered", async () => {
     const messageId = await handIn(lab, standby, "root");
-    await eventually(
+    const found = await eventually(
       "the message in root's mailbox",
       () => sh(lab, standby, `grep -F '${messageId}' /var/mail/*`),
       120,
     );
+    assert.ok(found.includes(`Message-ID: ${messageId}`), found);
   });
 
   await t.test("the other node takes over after a power cut, and the check says OK again", async () => {

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab, Suite } from "../../lab";
 import {
+  banner,
   configuration,
   epoch,
   eventually,
@@ -62,6 +63,7 @@ export function testMainJob(suite: Suite): void {
     await t.test("another node greets after the active one is put into standby", async () => {
       const other = await failOver(lab, node);
       await sampler.seesBoth(other);
+      assert.match(await banner(lab), new RegExp(`^220 ${other}\\.`));
       await onNode(lab, other, "pcs", "node", "unstandby", node);
     });
 

@@ -37,9 +37,9 @@ describe("an address that another resource manages", () => {
   });
 
   test("is not reported for the resource's own address, a different address, or one that is only used", () => {
-    look(holder("mine", "192.0.2.80"), "192.0.2.80")();
-    look(holder("a", "192.0.2.81"), "192.0.2.80")();
-    look(holder("a", "192.0.2.80", "IPsrcaddr"), "192.0.2.80")();
+    const harmless = holder("mine", "192.0.2.80") + holder("a", "192.0.2.81") + holder("b", "192.0.2.80", "IPsrcaddr");
+    look(harmless, "192.0.2.80")();
+    assert.throws(look(harmless + holder("c", "192.0.2.80"), "192.0.2.80"), /resource c already manages/);
   });
 });
 

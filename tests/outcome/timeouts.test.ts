@@ -45,4 +45,5 @@ test("the waits for start and stop last longer for a resource with long operatio
   const { cib } = await observe(cluster);
   setTimeout(() => fake.edit("resource meta a target-role=Stopped"), 280_000);
   await waitUntilStopped(cluster, cib, ["a"]);
+  assert.equal(fake.runsOn("a"), undefined);
 });

@@ -55,7 +55,11 @@ describe("a clone", () => {
   test("is neither promotable nor unique by default", () => {
     const meta = { promotable: "false", "globally-unique": "false" };
     const found = cib(`<clone id="all">${primitive("a")}</clone>`);
-    assert.doesNotThrow(() => assertNoCloneConflict(found, { ...declared, meta }, false));
+    assertNoCloneConflict(found, { ...declared, meta }, false);
+    for (const name of Object.keys(meta))
+      assert.throws(() => assertNoCloneConflict(found, { ...declared, meta: { ...meta, [name]: "true" } }, false), {
+        message: new RegExp(`its ${name} is not set, but the program declares true`),
+      });
   });
 
   test("is left unchanged if it matches the declaration, and keeps other people's settings", () => {

@@ -89,7 +89,9 @@ describe("the takeover of a Postfix that serves", () => {
   test("only warns of a node that cannot be read, also if it is the one that serves", async () => {
     await withRelay("node-02").compare({}, "node-01");
     assert.match(stderr.text, /could not be compared on all nodes:\n +node-02: postconf: fatal: bad main.cf/);
+    stderr.text = "";
     await withRelay("node-01").compare({}, "node-01");
+    assert.match(stderr.text, /could not be compared on all nodes:\n +node-01: postconf: fatal: bad main.cf/);
   });
 
   test("counts a value that is not known yet as declared, and waits for settings that are unknown as a whole", async () => {

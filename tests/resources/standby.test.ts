@@ -56,10 +56,18 @@ describe("a hot standby group", () => {
   });
 
   test("changes to cold standby even if an earlier change of its service did not settle", async () => {
-    const { service, inputs, cold } = await made();
+    const { cluster, group, service, inputs, cold } = await made();
     const news = { ...inputs.service, ...cold };
     const { outs } = await systemdResource.update("s", service.outs, news);
-    await systemdResource.update("s", { ...outs, incomplete: true }, news);
+    const repeated = await systemdResource.update("s", { ...outs, incomplete: true }, news);
+    assert.ok(!("incomplete" in repeated.outs));
+    await resourceGroup.update("web", group.outs, { ...inputs.group, ...cold });
+    assert.equal(cluster.primitive("s")?.clone, undefined);
+    assert.deepEqual(
+      cluster.group("web")?.members.map(({ id }) => id),
+      ["ip", "s"],
+    );
+    assert.equal(cluster.runsOn("s"), "node-01");
   });
 
   test("leaves members running that are now declared without a group", async () => {
@@ -109,11 +117,18 @@ describe("a hot standby group", () => {
         assert.match(stdout, /id="vip"/);
         return { ...answer, stdout };
       };
+    const before = cluster.commits.length;
     await systemdResource.update("s", service.outs, { ...inputs.service, monitorInterval: "20s" });
-    await floatingIp.update("ip", ip.outs as object as typeof inputs.ip, {
+    const { outs } = await floatingIp.update("ip", ip.outs as object as typeof inputs.ip, {
       ...inputs.ip,
       monitorInterval: "20s",
     });
+    const changes = cluster.commits.slice(before).map((commands) => commands.join("\n"));
+    assert.deepEqual(
+      changes.map((change) => change.includes("interval=20s")),
+      [true, true],
+    );
+    assert.ok(!("incomplete" in outs));
   });
 
   test("does not touch an undeclared address when its service's id changes", async () => {

@@ -178,7 +178,8 @@ export function contract(name: string, start: (authorized: string[]) => Promise<
 
     test("accepts a host key that is in known_hosts", async () => {
       const knownHosts = `[127.0.0.1]:${wire.port} ${node.hostKey.public}\n`;
-      await (await open({ hostKeys: undefined, knownHosts })).exec(["true"]);
+      const host = await open({ hostKeys: undefined, knownHosts });
+      assert.equal((await host.exec(["echo", "trusted"])).stdout, "trusted\n");
     });
 
     test("does not accept a known_hosts line for another port", async () => {

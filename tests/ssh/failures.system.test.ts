@@ -158,10 +158,15 @@ describe("before the login", () => {
       });
       const pool = createPool({ ...SHORT, reconnectDelays: [10] });
       const hostKeys = { [address]: fake.hostKey.fingerprint };
-      await pool.openHost(connectionTo(front.port, { password: PASSWORD, hostKeys }), address);
-      await pool.closeAll();
-      await front.stop();
-      await onward.stop();
+      try {
+        const host = await pool.openHost(connectionTo(front.port, { password: PASSWORD, hostKeys }), address);
+        assert.equal((await host.exec(["echo", "back"])).stdout, "back\n");
+        assert.deepEqual([front.count(), fake.count()], [2, 1]);
+      } finally {
+        await pool.closeAll();
+        await front.stop();
+        await onward.stop();
+      }
     });
   });
 
@@ -421,8 +426,10 @@ describe("login", () => {
     try {
       await once(agent.stdout, "data");
       run("env", [`SSH_AUTH_SOCK=${agentSocketPath}`, "ssh-add", "-q", "-"], makeKey().private);
-      await withFake({ onAuth }, async ({ open }) => {
+      await withFake({ onAuth }, async ({ fake, open }) => {
         await open({ agentSocketPath, password: PASSWORD });
+        const methods = fake.attempts.map((attempt) => attempt.split(" ")[0]).filter((method) => method !== "none");
+        assert.deepEqual(methods, ["publickey", "password"]);
       });
     } finally {
       agent.kill();

@@ -1,7 +1,7 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { knownHostMatches, knownHostsName, parseKnownHosts } from "../../provider/src/ssh/knownHosts";
+import { knownHostsName, parseKnownHosts } from "../../provider/src/ssh/knownHosts";
 import { foundByUs, hashed } from "./knownHostsLookup";
 
 const key = `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${"A".repeat(43)}`;
@@ -35,10 +35,13 @@ test("knownHostsName normalizes the host, and includes the port unless it is 22"
   assert.equal(knownHostsName("2001:db8::1", 2222), "[2001:db8::1]:2222");
 });
 
-test("parsing and matching do not throw on arbitrary text", () => {
+test("arbitrary text in known_hosts matches no name, and does not hide the entry after it", () => {
   fc.assert(
     fc.property(fc.string({ unit: "binary" }), fc.string(), (text, name) => {
-      for (const entry of parseKnownHosts(text)) knownHostMatches(entry.hosts, name);
+      assert.deepEqual(foundByUs(text, name), []);
+      // These two characters can make the whole file count as UTF-16.
+      const narrow = text.replaceAll("\0", "").replaceAll("\uFFFD", "");
+      assert.equal(parseKnownHosts(`${narrow}\nnode-01 ${key}\n`).at(-1)?.hosts, "node-01");
     }),
   );
 });

@@ -146,12 +146,16 @@ test("caches a host key mismatch for the life of the process", async () => {
   await fake.stop();
 });
 
-test("requests the host key of a known type if the node has several", async () => {
+test("requests the host key of a known type if the node has several", async (t) => {
   const rsa = makeKey("rsa");
   const ed25519 = makeKey();
   const ecdsa = makeKey("ecdsa");
   const fake = await startFake({ password, hostKeys: [ed25519, rsa, ecdsa] });
   const pool = createPool(SHORT);
+  t.after(async () => {
+    await pool.closeAll();
+    await fake.stop();
+  });
   for (const key of [rsa, ed25519, ecdsa]) {
     await pool.openHost(connectionTo(fake.port, { password, hostKeys: { [address]: key.public } }), address);
     await pool.openHost(
@@ -159,8 +163,9 @@ test("requests the host key of a known type if the node has several", async () =
       address,
     );
   }
-  await pool.closeAll();
-  await fake.stop();
+  // Each of the six logins has passed with its first connection, so none has met another key before.
+  assert.equal(fake.count(), 6);
+  assert.equal(fake.attempts.filter((attempt) => attempt.startsWith("password")).length, 6);
 });
 
 test("a pinned fingerprint of any of the node's keys is found, before any login", async () => {
@@ -232,7 +237,9 @@ describe("jump hosts", () => {
   test("uses the first jump host that answers", async () => {
     const [jump, node] = await Promise.all([start(), start()]);
     const proxy = to(jump, { hosts: ["127.0.0.9", address] });
-    await (await newPool().openHost(to(node, { proxy }), address)).exec(["true"]);
+    const host = await newPool().openHost(to(node, { proxy }), address);
+    assert.equal((await host.exec(["echo", "behind"])).stdout, "behind\n");
+    assert.deepEqual([jump.count(), jump.commands.length, node.commands.length], [1, 0, 1]);
   });
 
   test("a hanging jump host delays only by its head start, at connection time and later", async () => {

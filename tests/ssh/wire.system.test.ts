@@ -1,6 +1,7 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import dns from "node:dns";
+import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { socketError } from "../../provider/src/ssh/failures";
 import { openTcpWire } from "../../provider/src/ssh/wire";
@@ -15,7 +16,10 @@ test("a host name with two addresses connects even if the working address is slo
     process.nextTick(all.at(-1) as () => void, null, found);
   });
   const endpoint = { host: "node-01", port, user: "root", label: "node-01" };
-  (await openTcpWire(endpoint, SHORT)).stream.destroy();
+  const { stream } = await openTcpWire(endpoint, SHORT);
+  const { remoteAddress, remotePort } = stream as Socket;
+  stream.destroy();
+  assert.deepEqual([remoteAddress, remotePort], ["127.0.0.1", port]);
 });
 
 test("a connection that was established while this process was busy does not time out", async (t) => {

@@ -237,7 +237,10 @@ test(`a service network (${suite})`, async (t) => {
         routerPort,
         `neighbour replace ${serviceFloatingAddress(family)} dev eth1 lladdr 02:00:00:00:00:01 nud reachable`,
       );
-      await eventually("the router to learn", async () => (await routersEntry(lab, family)) === mac || undefined);
+      await eventually("the router to learn", async () => {
+        assert.equal(await routersEntry(lab, family), mac);
+        return true;
+      });
     }
   });
 
