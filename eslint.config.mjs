@@ -2,6 +2,7 @@ import js from "@eslint/js";
 import prettier from "eslint-config-prettier";
 import tseslint from "typescript-eslint";
 import { noModuleState } from "./scripts/eslint/noModuleState.mjs";
+import { testsAssert } from "./scripts/eslint/testsAssert.mjs";
 
 const harnessUsers = ["tests", "soak", "bench", "scripts"];
 
@@ -13,6 +14,8 @@ function importsOnlyHarness(folder, { files = [`${folder}/**`], except = [] } = 
   const message = "Move a helper that several folders use to harness/.";
   return { files, rules: { "no-restricted-imports": ["error", { patterns: [{ regex, message }] }] } };
 }
+
+const local = { rules: { "no-module-state": noModuleState, "tests-assert": testsAssert } };
 
 const spreadLiteral = {
   selector: "SpreadElement > :matches(ArrayExpression, ObjectExpression)",
@@ -54,7 +57,7 @@ export default tseslint.config(
       "provider/src/model/{settings,xml}.ts",
       "provider/src/sdk/{collectManifest,reference,registration}.ts",
     ],
-    plugins: { local: { rules: { "no-module-state": noModuleState } } },
+    plugins: { local },
     rules: { "local/no-module-state": "error" },
   },
   {
@@ -75,4 +78,5 @@ export default tseslint.config(
       "@typescript-eslint/no-misused-promises": "error",
     },
   },
+  { files: ["{tests,soak,harness}/**/*.ts"], plugins: { local }, rules: { "local/tests-assert": "error" } },
 );

@@ -1,7 +1,10 @@
-/** Checks the Python and shell files with ruff, mypy and shellcheck, and the workflows with actionlint: npm run lint:scripts */
+/**
+ * Checks the Python and shell files with ruff, mypy and shellcheck, the Python tests for assertions, and the workflows
+ * with actionlint: npm run lint:scripts
+ */
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { REPO } from "../harness/places";
 import { ensureConda, type CondaEnvironment } from "../harness/tools/conda";
 
@@ -66,6 +69,12 @@ async function main(): Promise<void> {
   const python = filesMatching("*.py");
   run("ruff", ["check"], python);
   run("ruff", ["format", "--check"], python);
+  // mypy has brought this Python.
+  run(
+    "python",
+    ["scripts/pytestAssertions.py"],
+    python.filter((file) => basename(file).startsWith("test_")),
+  );
   const layerOf = (file: string): string | undefined => /\/pulumi_pacemaker\/([a-z]\w*)/.exec(file)?.[1];
   for (const layer of new Set(python.flatMap((file) => layerOf(file) ?? []))) {
     const row = layers.findIndex((names) => names.includes(layer));

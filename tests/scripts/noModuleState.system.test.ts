@@ -5,7 +5,9 @@ import tseslint from "typescript-eslint";
 
 /** Lints a text with the repository's configuration, as if it were the given file. */
 async function findings(code: string, filePath = "provider/src/example.ts") {
-  const eslint = new ESLint({ overrideConfig: tseslint.configs.disableTypeChecked as never });
+  const eslint = new ESLint({
+    overrideConfig: [tseslint.configs.disableTypeChecked as never, { rules: { "local/tests-assert": "off" } }],
+  });
   const [result] = await eslint.lintText(code, { filePath });
   assert.equal(result?.fatalErrorCount, 0);
   return result.messages.filter(({ ruleId }) => ruleId === "local/no-module-state").length;
