@@ -5,6 +5,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileS
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
+import { eventually } from "../../harness/cluster/wait";
+import { fenceHandlerText } from "../../provider/src/cluster/drbd/replica";
 import { contentOf, diskMark, parseReplicaFacts } from "../../provider/src/model/drbd/facts";
 import { procLines, superblock } from "./support";
 
@@ -13,7 +15,8 @@ function sandbox(t: TestContext, script: string, stubs: Record<string, string>) 
   t.after(() => rmSync(folder, { recursive: true }));
   const path = (name: string) => join(folder, name);
   for (const [name, text] of Object.entries(stubs)) writeFileSync(path(name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
-  const source = readFileSync(join(__dirname, "../../provider/src/cluster/drbd", script), "utf8")
+  const file = join(__dirname, "../../provider/src/cluster/drbd", script);
+  const source = (script === "fence.sh" ? fenceHandlerText() : readFileSync(file, "utf8"))
     .replace(/\/proc\/drbd/g, path("proc"))
     .replace(/\/etc\/drbd\.d|\/etc\/corosync|\/var\/lib\/drbd|\/run(?=\/)/g, folder)
     .replace("[ -b ", "[ -f ")
@@ -198,6 +201,29 @@ describe("fence.sh", () => {
     assert.deepEqual([act("resume"), read("called")], [[0, "no ban"], undefined]);
     writeFileSync(path("proc"), procLines(lost).replace("C r", "C s"));
     assert.deepEqual([act("resume"), read("called")], [[0, "ban"], "resume-io data\n"]);
+  });
+
+  /** The first waits for the lock reach their limit. A wait without a limit ends the handler with the signal TERM. */
+  const busyLock = (waits: number) => ({
+    flock: `[ "$1" = --wait ] || kill "$PPID"; echo >>waits; [ "$(wc -l <waits)" -gt ${waits} ]`,
+    logger: 'echo "$*" >>logged',
+    sleep: "",
+  });
+  const frozen = procLines(lost).replace("C r", "C s");
+
+  test("without the lock, it fails and so keeps the writes held back, and leaves a process that goes on", async (t) => {
+    const { act, read } = node(t, lost, off, { ...busyLock(1), setsid: 'echo "$3" >left' });
+    assert.deepEqual([act(), read("called")], [[1, "no ban"], undefined]);
+    assert.match(read("logged")!, /daemon\.err .*Another fence handler has not ended within 60 s/);
+    assert.equal(await eventually("the process", () => read("left") || undefined), "resume\n");
+  });
+
+  test("that process waits again only while the writes are held back, and bans before it lets them go on", (t) => {
+    const held = node(t, lost, off, busyLock(2));
+    writeFileSync(held.path("proc"), frozen);
+    assert.deepEqual([held.act("resume"), held.read("called")], [[0, "ban"], "resume-io data\n"]);
+    const running = node(t, inStep, off, busyLock(2));
+    assert.deepEqual([running.act("resume"), running.read("waits")], [[0, "no ban"], "\n"]);
   });
 
   test("a node whose disk has failed disconnects, but not while it is the active one", (t) => {

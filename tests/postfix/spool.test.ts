@@ -12,6 +12,7 @@ import { parseCib } from "../../provider/src/model/cib";
 import { findDrainServices } from "../../provider/src/postfix/drainServices";
 import type { QueueStatus } from "../../provider/src/postfix/queues";
 import { locateSpool } from "../../provider/src/postfix/spool/locate";
+import { spoolNodeFiles } from "../../provider/src/postfix/spool/nodeFiles";
 import { primitive } from "../adopt/primitives";
 import { cibWith } from "../model/fixtures";
 
@@ -75,7 +76,7 @@ describe("a spool in a hand-made group", () => {
 describe("the script on a node", () => {
   /** Two folders stand for the spool and for the node's own queue. Stubs take the place of mount and systemctl. */
   function node(t: TestContext) {
-    const root = fs.mkdtempSync(join(tmpdir(), "pacemaker-spool-"));
+    const root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), "pacemaker-spool-")));
     t.after(() => fs.rmSync(root, { recursive: true, force: true }));
     const [spool, own] = [join(root, "postfix"), join(root, "view/postfix")];
     const write = (path: string, text: string, mode: number): void => {
@@ -83,11 +84,11 @@ describe("the script on a node", () => {
       fs.writeFileSync(path, text, { mode });
     };
     for (const folder of [spool, own]) fs.mkdirSync(folder, { recursive: true, mode: 0o755 });
-    for (const [tool, code] of Object.entries({ flock: 0, mount: 0, postkick: 0, systemctl: 3 }))
+    for (const [tool, code] of Object.entries({ flock: 0, unshare: 0, mount: 0, postkick: 0, systemctl: 3 }))
       write(join(root, "bin", tool), `#!/bin/sh\nexit ${code}\n`, 0o755);
-    const script = fs
-      .readFileSync(join(__dirname, "../../provider/src/postfix/spool/spool.sh"), "utf8")
-      .replace("PATH=", `PATH=${root}/bin:`);
+    const { files } = spoolNodeFiles("spool", "-", spool, []);
+    const [, { content }] = Object.entries(files).find(([path]) => path.endsWith("/spool.sh"))!;
+    const script = content.replace("PATH=", `PATH=${root}/bin:`).replaceAll("/run/", `${root}/`);
     const run = (action: string): void =>
       void execFileSync("/bin/sh", ["-c", script, "spool", action, "/etc/postfix", spool, "drain", dirname(own)], {
         stdio: "pipe",
@@ -176,6 +177,62 @@ describe("the script on a node", () => {
     assert.deepEqual(textsIn(join(spool, "hold")), ["held"]);
     const left = ["maildrop", "deferred/B", "hold"].flatMap((folder) => textsIn(join(own, folder)));
     assert.deepEqual(left, ["unfinished"]);
+  });
+
+  test("leaves a file whose name Postfix would not give, and what a part of that name spells", (t) => {
+    const { spool, own, write, run, textsIn } = node(t);
+    fs.mkdirSync(join(spool, "maildrop"));
+    write(join(spool, "marker"), "marker", 0o644);
+    write(join(own, "maildrop/A1"), "from cron", 0o644);
+    write(join(own, "maildrop/A1\nmarker"), "odd", 0o744);
+    write(join(own, "deferred/B/B1"), "deferred", 0o700);
+    run("mail");
+    assert.deepEqual(fs.readdirSync(spool).sort(), ["maildrop", "marker"]);
+    assert.deepEqual(textsIn(join(spool, "maildrop")), ["deferred"]);
+    assert.deepEqual(textsIn(join(own, "maildrop")), ["from cron", "odd"]);
+  });
+
+  for (const replaced of ["deferred/B", "deferred/B/B1"])
+    test(`follows no link that takes the place of ${replaced} after the search`, (t) => {
+      const { root, spool, own, write, run, textsIn } = node(t);
+      fs.mkdirSync(join(spool, "maildrop"));
+      write(join(own, "deferred/B/B1"), "deferred", 0o700);
+      write(join(root, "outside/deferred/B/B1"), "marker", 0o700);
+      // The script asks systemd between the search and the copy.
+      const swap = `rm -r ${own}/${replaced}; ln -s ${root}/outside/${replaced} ${own}/${replaced}`;
+      write(join(root, "bin/systemctl"), `#!/bin/sh\n${swap}\nexit 3\n`, 0o755);
+      assert.throws(() => run("mail"), new RegExp(`A link has taken the place of ${replaced} in`));
+      assert.deepEqual(textsIn(join(root, "outside/deferred/B")), ["marker"]);
+      assert.deepEqual(fs.readdirSync(spool, { recursive: true }), ["maildrop"]);
+    });
+
+  test("creates no folder behind a link in the spool", (t) => {
+    const { root, spool, own, run } = node(t);
+    fs.mkdirSync(join(own, "linked/inner"), { recursive: true, mode: 0o755 });
+    fs.mkdirSync(join(root, "outside"));
+    fs.symlinkSync(join(root, "outside"), join(spool, "linked"));
+    run("folders");
+    assert.deepEqual(fs.readdirSync(join(root, "outside")), []);
+  });
+
+  test("hides the copy of a message from other users", (t) => {
+    const { root, spool, own, write, run } = node(t);
+    fs.mkdirSync(join(spool, "maildrop"));
+    write(join(own, "maildrop/A1"), "from cron", 0o744);
+    write(join(root, "bin/sync"), `#!/bin/sh\n[ -d "$1" ] || stat -c %a "$(dirname "$1")" >${root}/mode\n`, 0o755);
+    run("mail");
+    assert.equal(fs.readFileSync(join(root, "mode"), "utf8"), "700\n");
+  });
+
+  test("moves nothing without the lock, and says so", (t) => {
+    const { root, own, write, run, textsIn } = node(t);
+    write(join(own, "maildrop/A1"), "from cron", 0o744);
+    write(join(root, "bin/flock"), "#!/bin/sh\nexit 1\n", 0o755);
+    assert.throws(
+      () => run("mail"),
+      /: Command failed[^]*\nAnother process has been working on the spool at \/.* for 50 s/,
+    );
+    assert.deepEqual(textsIn(join(own, "maildrop")), ["from cron"]);
   });
 
   test("keeps a message that the spool does not take", (t) => {

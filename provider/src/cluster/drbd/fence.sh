@@ -78,10 +78,24 @@ in_background() {
   setsid /bin/sh "$0" "$1" "$node" "$peer" </dev/null >/dev/null 2>&1 9>&- &
 }
 
-exec 9>"/run/$id.lock"
+# lock SECONDS
+lock() {
+  take_lock "$id" "$1" "/run/$id.lock"
+}
+
+await_lock() {
+  lock 60 && return
+  logger -p daemon.err -t "$id" "Another fence handler has not ended within 60 s. Writes that are held back stay so until it ends."
+  return 1
+}
+
 case $action in
 fence)
-  flock 9
+  # Without the lock, another handler could lift the ban. After this exit code, DRBD neither writes nor promotes.
+  if ! await_lock; then
+    in_background resume
+    exit $failed
+  fi
   has_state 'ds:UpToDate/' || exit $not_up_to_date
   in_background resume
   wait_and_ban || exit $failed
@@ -89,14 +103,18 @@ fence)
   ;;
 # drbdadm gives a handler up after 600 s, and DRBD would then hold back the writes for ever. This takes its place.
 resume)
-  flock 9
+  # Nothing else would let the writes go on, so another wait follows for as long as they are held back.
+  until await_lock; do
+    is_frozen || exit 0
+    sleep 2
+  done
   # DRBD needs a moment to act on the exit code of a handler that has ended in time.
   if is_frozen; then sleep 2; fi
   if is_frozen && wait_and_ban && is_frozen; then drbdadm resume-io "$DRBD_RESOURCE"; fi
   ;;
 unfence)
   # A fence handler that holds the lock lifts its own ban if the peer has returned.
-  if flock --nonblock 9; then lift_ban; fi
+  if lock 0; then lift_ban; fi
   ;;
 disk-failed)
   in_background leave

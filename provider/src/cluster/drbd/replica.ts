@@ -1,5 +1,6 @@
 /** Runs the actions of replica.sh on a node, as root. */
 import { readNodeScript } from "../../common/nodeScripts";
+import { withRootLock } from "../../common/rootLock";
 import type { DiskSpec } from "../../model/drbd/config";
 import { parseReplicaFacts, type ReplicaFacts } from "../../model/drbd/facts";
 import { outputOf } from "../machines/scripts";
@@ -10,7 +11,7 @@ import { parseToolOutput } from "../nodes/nodeSet";
 const actionTimeoutSeconds = 600;
 
 export function fenceHandlerText(): string {
-  return `# Installed by pulumi-pacemaker. Do not edit.\n${readNodeScript(__dirname, "fence.sh")}`;
+  return `# Installed by pulumi-pacemaker. Do not edit.\n${withRootLock(readNodeScript(__dirname, "fence.sh"))}`;
 }
 
 export async function runReplicaAction(

@@ -15,9 +15,8 @@ invalid_zone=112
 
 # The host of a quorum device may be changed by several stacks at once.
 lock() {
-  exec 9>/run/pulumi-pacemaker-firewall.lock
   seconds=$((120 * ${timeout_percent:-100} / 100))
-  flock --wait "$seconds" 9 && return
+  take_lock firewall "$seconds" /run/pulumi-pacemaker-firewall.lock && return
   echo "Another run has been changing the firewall for $seconds s." >&2
   return 124
 }

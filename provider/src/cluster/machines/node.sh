@@ -14,8 +14,10 @@ trap 'rm -rf "$temporary"' EXIT
 
 # An action of a killed run may still be running.
 lock() {
-  exec 9>/run/pulumi-pacemaker-cluster.lock
-  flock 9
+  seconds=$((240 * ${timeout_percent:-100} / 100))
+  take_lock cluster "$seconds" /run/pulumi-pacemaker-cluster.lock && return
+  echo "Another run has been changing the cluster's configuration on this machine for $seconds s." >&2
+  return 124
 }
 
 key_file() {

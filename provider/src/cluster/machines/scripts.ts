@@ -2,6 +2,7 @@
 import { printOwnValue, rhel } from "../../common/distributions";
 import { PacemakerError } from "../../common/errors";
 import { readNodeScript } from "../../common/nodeScripts";
+import { withRootLock } from "../../common/rootLock";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import { parseMachineFacts, type MachineFacts } from "../../model/machine";
 import type { ExecOptions, ExecResult, Host } from "../../ssh/exec";
@@ -13,7 +14,7 @@ export interface Machine {
   readonly facts: MachineFacts;
 }
 
-/** Long enough for Pacemaker to shut down. */
+/** Long enough for Pacemaker to shut down, and longer than the wait for the lock of node.sh. */
 const actionTimeoutSeconds = 300;
 
 /** The exit code of a script that has reached a time limit of its own. */
@@ -32,9 +33,10 @@ const readingActions = [
   "device-users",
 ];
 
-/** Returns the text of a script of this folder, after the values that it needs from the table of distributions. */
+/** Returns the text of a script of this folder, after the lock and the values of distributions that it needs. */
 export function machineScript(name: string): string {
-  const source = readNodeScript(__dirname, name);
+  const own = readNodeScript(__dirname, name);
+  const source = own.includes("take_lock ") ? withRootLock(own) : own;
   const settings = printOwnValue(({ sbdSettingsFile }) => sbdSettingsFile, rhel.sbdSettingsFile);
   return source.includes("${sbd_settings") ? `sbd_settings=$(${settings})\n${source}` : source;
 }

@@ -2,6 +2,7 @@
 import { debian, printOwnValue } from "../../common/distributions";
 import { instanceShellFunctions, emptyMynetworksOption, defaultPostfixInstance } from "../../postfix/instance";
 import { quoteArgv } from "../../common/quote";
+import { withRootLock } from "../../common/rootLock";
 import { isServiceFault, type DrillKind } from "./report";
 import { scaleLimit, timeoutAdvice, type TimeoutScale } from "../../common/timeoutFactor";
 import type { DrillTarget } from "./target";
@@ -13,7 +14,7 @@ const prelude = `set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
 `;
 
-/** The base name of the systemd units and the lock file that a drill creates on a node. */
+/** The base name of the systemd units that a drill creates on a node. */
 export const drillName = "pulumi-pacemaker-drill";
 /** The nftables table that drops corosync's traffic in a `cut` drill. */
 const nftTableName = "pulumi_pacemaker_drill";
@@ -22,19 +23,20 @@ const nftTableName = "pulumi_pacemaker_drill";
  * The lock file of the scripts that inject and revert faults. It also lists the ids of the drills that have ended on
  * the node. A reboot clears it.
  */
-const lockFile = `/run/${drillName}.lock`;
+const lockFile = '"$locks/drill.lock"';
 
 /**
  * Wraps a script so that it runs under the drill's lock, because an earlier script whose connection was lost may still
  * be running. The shell reads the whole subshell before it starts, and releases the lock before it waits for the end of
  * its input.
  */
-const withDrillLock = (scale: TimeoutScale, script: string): string => `${prelude}
+const withDrillLock = (scale: TimeoutScale, script: string): string =>
+  withRootLock(`${prelude}
 (
-flock -w ${scaleLimit(scale, 30)} 9 || { echo "another drill script did not finish within ${scaleLimit(scale, 30)} s. ${timeoutAdvice}" >&2; exit 6; }
+take_lock drill ${scaleLimit(scale, 30)} || { echo "another drill script did not finish within ${scaleLimit(scale, 30)} s. ${timeoutAdvice}" >&2; exit 6; }
 ${script}
-) 9>>${lockFile}
-`;
+)
+`);
 
 /** The node and the service that a fault is injected into. */
 interface FaultTarget extends TimeoutScale, Pick<DrillTarget, "node" | "unit" | "instance" | "service"> {

@@ -1,6 +1,7 @@
 /** The systemd units that prepare a mounted spool, and that move a node's own mail into it. */
 import { posix } from "node:path";
 import { readNodeScript } from "../../common/nodeScripts";
+import { withRootLock } from "../../common/rootLock";
 import { fullUnitName } from "../../model/unit";
 import { drainUnit, postfixConfigFolder, postfixServiceNames } from "../instance";
 
@@ -36,6 +37,7 @@ export function spoolNodeFiles(
     `Type=${type}`,
     "TimeoutStartSec=60",
     "RuntimeDirectory=%N",
+    "RuntimeDirectoryMode=0700",
     `ExecStart=/bin/sh ${script} ${action} ${postfixConfigFolder(instance)} ${directory} ${drainUnit(instance)}.service %t/%N`,
   ];
   const users = [...postfixServiceNames(instance), ...requiredUnits.map(fullUnitName)];
@@ -43,7 +45,7 @@ export function spoolNodeFiles(
   // before the service's own ExecStartPre. "-" ignores a failure, and "+" runs the command as root outside the sandbox.
   const dropIn = ["[Service]", `ExecCondition=-+/usr/bin/systemctl start ${prepare}`];
   const linesByPath = {
-    [script]: [readNodeScript(__dirname, "spool.sh").trimEnd()],
+    [script]: [withRootLock(readNodeScript(__dirname, "spool.sh")).trimEnd()],
     [`${unitFolder}/${prepare}`]: unit(`Prepare the mail spool ${id}`, `Wants=${watch}`, "oneshot", "prepare"),
     [`${unitFolder}/${watch}`]: unit(
       `Move this node's mail into the spool ${id}`,

@@ -4,16 +4,21 @@
 #   watch    moves the mail beneath the mount into the spool, until the spool is unmounted
 set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
-action=$1 config=$2 queue=$(readlink -f "$3") drain=$4 view=$5
+action=$1 config=$2 queue=$(readlink -f "$3") drain=$4 view=$(readlink -f "$5")
 own=$view/${queue##*/}
 
 # Runs an action in a mount namespace of its own. An unmount of the spool on the node also applies there.
 beneath() {
-  flock --wait 60 "$0" unshare --mount --propagation slave /bin/sh "$0" "$1" "$config" "$queue" "$drain" "$view"
+  unshare --mount --propagation slave /bin/sh "$0" "$1" "$config" "$queue" "$drain" "$view"
 }
 
 # Shows the node's own queue at $own, and enters the spool. A bind mount leaves out the mounts below its source.
 enter() {
+  # The wait ends before the time limit of the unit that prepares the spool.
+  if ! take_lock "spool$(printf %s "$queue" | tr / -)" 50; then
+    echo "Another process has been working on the spool at $queue for 50 s." >&2
+    exit 1
+  fi
   mount --bind "${queue%/*}/" "$view"
   cd "$queue"
   # The spool may have been unmounted meanwhile.
@@ -33,7 +38,8 @@ copy_folders() {
   # A takeover waits for this, and usually finds nothing to do.
   if [ "$(describe "$folders")" = "$(cd "$own" && describe "$folders")" ]; then return; fi
   printf '%s\n' "$folders" | while IFS= read -r folder; do
-    if [ -L "$folder" ] || [ ! -d "$own/$folder" ]; then continue; fi
+    # A former owner of a folder in the spool may have left a link anywhere on the way.
+    if [ "$(realpath -m "$folder")" != "$(realpath -ms "$folder")" ] || [ ! -d "$own/$folder" ]; then continue; fi
     [ -d "$folder" ] || mkdir "$folder"
     chown --reference="$own/$folder" "$folder"
     chmod --reference="$own/$folder" "$folder"
@@ -49,19 +55,47 @@ label() {
     echo "Could not give $queue its SELinux labels."
 }
 
+# in_folder FOLDER COMMAND...: runs the command in a folder of the node's own queue. Postfix's user can put a link in the
+# place of such a folder at any time, so the way to it is checked after it has been entered.
+in_folder() (
+  cd -P "$1"
+  if [ "$PWD" != "$1" ]; then
+    echo "A link has taken the place of ${1#"$own/"} in this node's own queue." >&2
+    exit 1
+  fi
+  shift
+  "$@"
+)
+
 # Moves one message into a folder of the spool. The original is removed only when the copy is on the disk. The owner is
 # kept, because it tells Postfix who has handed the message in.
 move_message() {
-  copy=.pulumi-pacemaker-copy
-  rm -f "$copy"
-  cp --no-dereference --preserve=mode,ownership "$1" "$copy"
+  # Only its folder hides a message from other users, and the copy from its owner.
+  work=.pulumi-pacemaker-copy
+  copy=$work/message
+  rm -rf $work
+  mkdir -m 700 $work
+  trap 'rm -rf $work' EXIT
+  # cp opens the file once, and copies a link as a link. It would wait for ever if a FIFO has taken the file's place.
+  in_folder "${1%/*}" timeout 40 cp --no-dereference --preserve=mode,ownership "./${1##*/}" "/proc/$$/cwd/$copy"
+  if [ -L $copy ]; then
+    echo "A link has taken the place of ${1#"$own/"} in this node's own queue." >&2
+    return 1
+  fi
   sync "$copy"
   # A queue id ends with the number of the file's inode. With SELinux, --context gives the file its folder's label.
-  mv --no-clobber --context "$copy" "$2/$(printf '00000%X' "$(stat -c %i "$copy")")"
-  [ ! -e "$copy" ]
+  mv --no-clobber --no-target-directory --context "$copy" "$2/$(printf '00000%X' "$(stat -c %i "$copy")")"
+  # This fails if mv has left the copy.
+  rmdir $work
   sync "$2"
-  rm "$1"
+  in_folder "${1%/*}" rm "./${1##*/}"
   echo "Moved the message ${1#"$own/"} from this node's own queue into the spool."
+}
+
+# Postfix sets the owner's execute bit when a message is complete. It gives no file or folder a name with other characters
+# than these, and ignores such a file.
+list_messages() {
+  find "$1" -name '*[!0-9A-Za-z_]*' -prune -o -type f -perm -u+x -print
 }
 
 move_mail() {
@@ -70,8 +104,7 @@ move_mail() {
     # As with "postsuper -r", Postfix takes up a message from any of its queues in maildrop.
     target=maildrop
     [ "$folder" != hold ] || target=hold
-    # Postfix sets the owner's execute bit when a message is complete.
-    find "$own/$folder" -type f -perm -u+x | while IFS= read -r message; do
+    list_messages "$own/$folder" | while IFS= read -r message; do
       # A drain still works on the node's own queue. It ends when Postfix starts.
       if systemctl is-active --quiet "$drain"; then break; fi
       move_message "$message" "$target"
