@@ -9,17 +9,23 @@
 # of its caller, where everybody on the node may read a secret, and no version that is asked to takes its word for more
 # than a warning.
 #
-# It serves several stagings: it takes a folder, waits in it for the names of working folders, one a line, and writes
+# It serves several stagings: it waits in its current folder for the names of working folders, one a line, and writes
 # into each one's `answer` 0 when all commands succeeded. Whatever it writes otherwise, or when it does not answer, the
 # caller runs the same commands by ordinary calls on a new copy, and theirs is the verdict. When nothing has come for
-# some seconds, it removes its folder and ends.
+# some seconds, it ends, and supervisor.sh removes the folder.
 #
 # On a version of pcs that is not in `tested`, it loads only pcs's settings and declines every staging. It still waits for
 # requests, so that the next staging does not start another runner.
 #
 # With --ordinary, it makes one such call: pcs's own start script, as it is, with the words of one command, which stand in a
 # file and not in the arguments.
-import gc, itertools, json, os, re, runpy, select, shutil, signal, subprocess, sys
+import sys
+
+# Python looks for modules in this script's folder first, whose name any user can take once it has been removed.
+if not (sys.flags.isolated or getattr(sys.flags, "safe_path", False)):
+    del sys.path[0]
+
+import gc, itertools, json, os, re, runpy, select, subprocess
 from xml.etree import ElementTree
 
 idle = 10
@@ -158,14 +164,23 @@ def delete(cib, xpaths):
 def is_deletion(argv):
     return argv[:4] == ["cibadmin", "--delete-all", "--force", "--xpath"]
 
-def stage(work):
+def open_own(path):
+    """A client that has given up removes its folder, and any user can then make another one of that name."""
+    folder = os.open(path, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
+    if os.fstat(folder).st_uid != os.geteuid():
+        os.close(folder)
+        raise PermissionError(path)
+    return folder
+
+def stage(folder):
     child = os.fork()
     if child:
         status = os.waitpid(child, 0)[1]
         return 0 if os.WIFEXITED(status) and os.WEXITSTATUS(status) == 0 else 4
     code = 1
     try:
-        signal.signal(signal.SIGTERM, signal.SIG_DFL)
+        os.fchdir(folder)
+        work = "."
         commands = json.loads(text(work + "/commands.json"))
         for deletes, several in itertools.groupby(commands, is_deletion):
             if deletes:
@@ -191,17 +206,17 @@ def stage(work):
         sys.stderr.flush()
         os._exit(code)
 
-def answer(work, code):
+def answer(folder, code):
     try:
         # Whoever asked may have given up since.
-        to = os.open(work + "/answer", os.O_WRONLY | os.O_NONBLOCK)
+        to = os.open("answer", os.O_WRONLY | os.O_NONBLOCK, dir_fd=folder)
         os.write(to, b"%d\n" % code)
         os.close(to)
     except OSError:
         pass
 
 def serve():
-    requests = os.open(home + "/requests", os.O_RDWR)
+    requests = os.open("requests", os.O_RDWR)
     # The imports leave no garbage, and looking for it takes a sixth of their time.
     gc.disable()
     try:
@@ -237,9 +252,14 @@ def serve():
     while select.select([requests], [], [], idle)[0]:
         for work in os.read(requests, 65536).decode().splitlines():
             try:
-                answer(work, stage(work) if usable else 3)
+                folder = open_own(work)
+            except OSError:
+                continue
+            try:
+                answer(folder, stage(folder) if usable else 3)
             except Exception:
-                answer(work, 5)
+                answer(folder, 5)
+            os.close(folder)
 
 # In the C locale, Python 3.6 takes only ASCII in arguments, files and pipes. Later versions switch to UTF-8 by themselves.
 if sys.getfilesystemencoding() == "ascii" and os.environ.get("LC_ALL") != "C.UTF-8":
@@ -248,9 +268,5 @@ if sys.getfilesystemencoding() == "ascii" and os.environ.get("LC_ALL") != "C.UTF
 if sys.argv[1] == "--ordinary":
     script, cib, commands, index = sys.argv[2:]
     sys.exit(run(script, cib, json.loads(text(commands))[int(index)]))
-home, script = sys.argv[1:3]
-signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-try:
-    serve()
-finally:
-    shutil.rmtree(home, ignore_errors=True)
+script = sys.argv[1]
+serve()

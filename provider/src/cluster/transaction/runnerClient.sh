@@ -7,32 +7,35 @@ cp "$work/old.xml" "$work/ahead.xml"
 pcs=$(command -v pcs)
 # The interpreter and its options are in the first line of pcs.
 python=$(sed -n '1s/^#! *//p' "$pcs")
-home=$(dirname "$work")/$RUNNER_FOLDER
+home=$(cd -P "$work/.." && echo "${PWD%/}")/$RUNNER_FOLDER
 
-start() {
-  rm -rf "$home"
-  mkdir "$home" && mkfifo "$home/requests" || return
-  # shellcheck disable=SC2086 # $python has several words.
-  setsid /bin/sh -c "$SUPERVISOR" sh "$home" "$pcs" "$work" "$REPORT_SECONDS" $python >/dev/null &
-}
-
+# Any user who has seen the folder's name can create it, or a link of that name. The checks follow cd, so that the folder
+# cannot be swapped after them.
 # shellcheck disable=SC3067 # dash and bash have -O.
-isOurs() { [ -O "$1" ]; }
+enter() { cd -P "$home" && [ "$PWD" = "$home" ] && [ -O . ]; }
+
+isRunning() (enter && [ -p requests ] && read -r pid <pid && kill -0 "$pid")
+
+start() (
+  rm -rf "$home"
+  mkdir "$home" && enter && mkfifo requests && cp "$work/runner.py" . || exit
+  # shellcheck disable=SC2086 # $python has several words.
+  setsid /bin/sh -c "$SUPERVISOR" sh "$pcs" $python >/dev/null &
+)
 
 ask() {
-  # If the runner failed to start, the directory may belong to another user. Its owner is checked after cd, so that the
-  # directory cannot be swapped after the check.
-  cd "$home" && isOurs . && [ ! -L requests ] && [ -p requests ] || return
-  echo "$work" >asker
-  # Both FIFOs are opened for reading and writing, which does not wait for the other side.
-  { echo "$work" >&4; timeout "$ANSWER_SECONDS" head -n 1 <&3; } 3<>"$work/answer" 4<>requests
+  enter && [ ! -L requests ] && [ -p requests ] || return
+  # Both FIFOs are opened for reading and writing, which does not wait for the other side. supervisor.sh removes
+  # "requests" before it answers "asker", so a client that still finds the former gets an answer.
+  {
+    ln -f "$work/answer" asker && [ -p requests ] && echo "$work" >&4 && timeout "$ANSWER_SECONDS" head -n 1 <&3
+  } 3<>"$work/answer" 4<>requests
 }
 
 mkfifo "$work/answer"
 code=
 case $python in *python*)
-  # Any user who has seen the directory's name can create it.
-  { isOurs "$home" && [ ! -L "$home" ] && [ -p "$home/requests" ] && kill -0 "$(cat "$home/pid")"; } || start
+  isRunning || start
   code=$(ask) ;;
 esac </dev/null 2>/dev/null
 code=${code:-1}

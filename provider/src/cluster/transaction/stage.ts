@@ -103,7 +103,6 @@ function runnerLines(
       RUNNER_FOLDER: `pacemaker-${runnerId}`,
       SUPERVISOR: readNodeScript(__dirname, "supervisor.sh"),
       ANSWER_SECONDS: scaleLimit(scale, 20 + 4 * commands.length),
-      REPORT_SECONDS: scaleLimit(scale, 10),
     }),
     readNodeScript(__dirname, "runnerClient.sh"),
   ];

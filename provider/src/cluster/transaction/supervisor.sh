@@ -1,14 +1,15 @@
 #!/bin/sh
-# Runs the pcs runner and cleans up after it. The arguments after the first four are the Python command.
-home=$1 pcs=$2 work=$3 seconds=$4
-shift 4
-echo $$ >"$home/pid"
-"$@" "$work/runner.py" "$home" "$pcs"
-# The file has the working directory of the latest client. The default is the client that started the runner.
-asker=$(cat "$home/asker" 2>/dev/null)
-work=${asker:-$work}
-# A newer runner may have recreated the directory.
-[ "$(cat "$home/pid" 2>/dev/null)" != $$ ] || rm -rf "$home"
-# The runner may have exited without an answer. The write has a timeout, because the client may have exited too.
-# shellcheck disable=SC2016 # The inner shell expands it.
-[ ! -p "$work/answer" ] || timeout "$seconds" sh -c 'echo 1 >"$0"' "$work/answer"
+# Runs the pcs runner and cleans up after it. The arguments after the first are the Python command.
+# It starts in the runner's folder, and uses only relative names: any user can take the folder's name once that is free.
+pcs=$1
+shift
+trap : HUP TERM
+echo $$ >pid
+"$@" /proc/self/cwd/runner.py "$pcs"
+# No client begins to wait after this.
+rm -f requests
+# The runner may have exited without an answer. This is the FIFO of the latest client, which may have exited too.
+[ ! -p asker ] || echo 1 1<>asker
+rm -f requests asker pid runner.py
+# The name may belong to the folder of a newer runner by now, which is not empty.
+rmdir "$PWD"
