@@ -3,7 +3,9 @@ import test from "node:test";
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import {
+  chmodSync,
   existsSync,
+  lchownSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -81,12 +83,13 @@ test("stage writes a file next to the old one, commit replaces the old one, and 
 test("the temporary folder for a check has mode 0700 while files are copied into it", (t) => {
   const folder = newFolder(t);
   writeFileSync(join(folder, "a"), "a\n");
-  const spy = `import os, shutil, sys
-real = shutil.copytree
-def seen(source, target, **more):
-    sys.stderr.write("%o" % (os.stat(target[:-len(source)]).st_mode & 0o777))
-    return real(source, target, **more)
-shutil.copytree = seen
+  const spy = `import os, sys
+real = os.utime
+def seen(target, times):
+    if target.endswith("${folder}/a"):
+        sys.stderr.write("%o" % (os.stat(target[:-len("${folder}/a")]).st_mode & 0o777))
+    return real(target, times)
+os.utime = seen
 `;
   const request = {
     do: "stage",
@@ -103,6 +106,39 @@ shutil.copytree = seen
     encoding: "utf8",
   });
   assert.equal(stderr, "700");
+});
+
+const mayUnshare = userInfo().uid === 0 && spawnSync("unshare", ["--mount", "true"]).status === 0;
+const needsNamespaces = { skip: !mayUnshare && "only root can make a mount namespace" };
+
+test("a check that gives up root's rights reaches its copy, which no other process can", needsNamespaces, (t) => {
+  const folder = newFolder(t);
+  chmodSync(folder, 0o755);
+  const path = join(folder, "a");
+  const read = 'setpriv --reuid 65534 --regid 65534 --clear-groups cat "$1"';
+  const outside = `nsenter --mount=/proc/${process.pid}/ns/mnt`;
+  const script = `echo "$1"; ${read}; ${outside} ${read} 2>/dev/null || echo refused; ${outside} cat "$1"`;
+  const { reports } = run({
+    do: "stage",
+    isTrial: true,
+    files: [wanted(path, "marker\n", "0644")],
+    reports: [["/bin/sh", "-c", `exec 3>${folder}/copy; { ${script}; } >&3`, "check", `{${path}}`]],
+  });
+  const [copy, ...lines] = readFileSync(join(folder, "copy"), "utf8").trim().split("\n");
+  assert.deepEqual([reports?.[0]?.code, lines], [0, ["marker", "refused", "marker"]]);
+  assert.equal(existsSync(copy!.split("/").slice(0, 3).join("/")), false);
+});
+
+test("a check may name a folder through a link of our own, but not through one of another user", (t) => {
+  const folder = newFolder(t);
+  mkdirSync(join(folder, "real"));
+  writeFileSync(join(folder, "real/a"), "marker");
+  symlinkSync("real", join(folder, "link"));
+  const request = { do: "stage", isTrial: true, reports: [["/bin/sh", "-c", 'cat "$0/a"', `{${folder}/link}`]] };
+  assert.equal(run(request).reports?.[0]?.words, "marker");
+  if (userInfo().uid !== 0) return;
+  lchownSync(join(folder, "link"), 65534, 65534);
+  assert.equal(run(request).problems?.[0]?.kind, "link-on-the-way");
 });
 
 test("a replaced file keeps its SELinux label", (t) => {

@@ -5,7 +5,7 @@ line of JSON goes out. Names beside a file: ".NAME.ID.new" is staged, ".NAME.ID.
 ".NAME.ID.none" says that there was none; the latter two mean that a rollout has not come to its end.
 """
 
-import errno, grp, hashlib, json, math, os, pwd, re, select, shutil, signal, socket, stat, subprocess, sys, tempfile
+import contextlib, ctypes, errno, grp, hashlib, json, math, os, pwd, re, select, shutil, signal, socket, stat, subprocess, sys, tempfile
 
 # Where the copies for checks are made: in memory on any node with systemd, gone with the next boot.
 staging_folder = "/run" if os.access("/run", os.W_OK) else tempfile.gettempdir()
@@ -43,6 +43,15 @@ def parent(path):
             os.close(folder)
         folder = inner
     return folder
+
+
+def open_file(name, folder, path):
+    """Opens a regular file. Whoever can write to the folder may have put a link or a FIFO in its place since a look."""
+    file = os.fdopen(os.open(name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=folder), "rb")
+    if not stat.S_ISREG(os.fstat(file.fileno()).st_mode):
+        file.close()
+        raise Problem("no-file", path)
+    return file
 
 
 def beside(path, ending):
@@ -123,11 +132,19 @@ def look_at(path):
             raise Problem("link", path, os.readlink(name, dir_fd=folder))
         if not stat.S_ISREG(found.st_mode):
             raise Problem("folder" if stat.S_ISDIR(found.st_mode) else "no-file", path)
-        with os.fdopen(os.open(name, os.O_RDONLY | os.O_NOFOLLOW, dir_fd=folder), "rb") as file:
-            content = file.read()
+        is_text = path in request.get("texts", [])
+        digest, content = hashlib.sha256(), b""
+        with open_file(name, folder, path) as file:
+            found = os.fstat(file.fileno())
+            if is_text and found.st_size > most_bytes:
+                raise OSError(errno.EFBIG, os.strerror(errno.EFBIG), path)
+            # A text is read in one piece. Nothing is read that was added after the file was opened.
+            for start in range(0, found.st_size, most_bytes):
+                content = file.read(min(most_bytes, found.st_size - start))
+                digest.update(content)
         seen = {
             "isUnfinished": leftover,
-            "sha256": hashlib.sha256(content).hexdigest(),
+            "sha256": digest.hexdigest(),
             "owner": owner_name(found.st_uid),
             "group": group_name(found.st_gid),
             "uid": str(found.st_uid),
@@ -135,7 +152,7 @@ def look_at(path):
             "mode": "%04o" % stat.S_IMODE(found.st_mode),
             "changedAt": found.st_mtime,
         }
-        if path in request.get("texts", []):
+        if is_text:
             seen["text"] = text_of(content)
         return seen
     finally:
@@ -232,39 +249,77 @@ def on_copy(argv, root):
 
 
 def copy_folder(path, root):
+    """Opens each name once and within its open folder, because another user may put a link in its place meanwhile."""
     count = size = 0
-    for folder, _, names in os.walk(path):
-        for name in names:
-            count += 1
-            size += os.lstat(os.path.join(folder, name)).st_size
-            if count > most_files or size > most_bytes:
-                raise Problem("too-large", path)
+
+    def copy(name, folder, target):
+        nonlocal count, size
+        found = os.lstat(name, dir_fd=folder)
+        count += not stat.S_ISDIR(found.st_mode)
+        if count > most_files:
+            raise Problem("too-large", path)
+        if stat.S_ISLNK(found.st_mode):
+            os.symlink(os.readlink(name, dir_fd=folder), target)
+        elif stat.S_ISDIR(found.st_mode):
+            copy_entries(os.open(name, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW, dir_fd=folder), target)
+        elif stat.S_ISREG(found.st_mode):
+            with open_file(name, folder, target[len(root):]) as file:
+                found = os.fstat(file.fileno())
+                size += found.st_size
+                if size > most_bytes:
+                    raise Problem("too-large", path)
+                make(target, None, file.read(found.st_size), found.st_uid, found.st_gid, stat.S_IMODE(found.st_mode))
+            os.utime(target, (found.st_atime, found.st_mtime))
+
+    def copy_entries(folder, target):
+        try:
+            found = os.fstat(folder)
+            os.mkdir(target)
+            for name in os.listdir(folder):
+                copy(name, folder, os.path.join(target, name))
+            os.chown(target, found.st_uid, found.st_gid)
+            copy_attributes(folder, target)
+            os.chmod(target, stat.S_IMODE(found.st_mode))
+            os.utime(target, (found.st_atime, found.st_mtime))
+        finally:
+            os.close(folder)
+
     make_folders(root, os.path.dirname(path))
-    shutil.copytree(path, root + path, symlinks=True, copy_function=copy_with_owner)
-    for folder, _, _ in os.walk(path):
-        found = os.lstat(folder)
-        os.chown(root + folder, found.st_uid, found.st_gid)
+    copy_entries(open_named_folder(path), root + path)
 
 
-def copy_with_owner(source, target):
-    found = os.lstat(source)
-    if not (stat.S_ISREG(found.st_mode) or stat.S_ISLNK(found.st_mode)):
-        return target
-    if stat.S_ISLNK(found.st_mode):
-        os.symlink(os.readlink(source), target)
-        return target
-    # Its owner may put a link in its place meanwhile.
-    with os.fdopen(os.open(source, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK), "rb") as file:
-        found = os.fstat(file.fileno())
-        make(target, None, file.read(), found.st_uid, found.st_gid, stat.S_IMODE(found.st_mode))
-    os.utime(target, (found.st_atime, found.st_mtime))
-    return target
+def copy_attributes(handle, target):
+    """Copies the extended attributes, such as an ACL and the label of SELinux, as far as the copy's place takes them."""
+    with contextlib.suppress(OSError):
+        for name in os.listxattr(handle):
+            with contextlib.suppress(OSError):
+                os.setxattr(target, name, os.getxattr(handle, name))
+
+
+def open_named_folder(path):
+    """Opens a folder that a check names. A link on the way is followed only if it belongs to root or to us."""
+    names, so_far = path.split("/"), "/"
+    for _ in range(most_files):
+        if not names:
+            return parent(so_far.rstrip("/") + "/.")
+        so_far = os.path.normpath(os.path.join(so_far, names.pop(0)))
+        found = os.lstat(so_far)
+        if stat.S_ISLNK(found.st_mode):
+            above = os.lstat(os.path.dirname(so_far))
+            if not {found.st_uid, above.st_uid} <= {0, os.geteuid()}:
+                raise Problem("link-on-the-way", path, so_far + " leads to " + os.path.realpath(so_far))
+            link = os.readlink(so_far)
+            names, so_far = link.split("/") + names, "/" if link.startswith("/") else os.path.dirname(so_far)
+    raise OSError(errno.ELOOP, os.strerror(errno.ELOOP), path)
 
 
 def make_folders(root, path):
     so_far = ""
     for name in path.split("/")[1:]:
         so_far += "/" + name
+        # The copy of a folder has its links, which lead out of the copy.
+        if os.path.islink(root + so_far):
+            raise Problem("link-on-the-way", path, so_far + " leads to " + os.path.realpath(so_far))
         if not os.path.isdir(root + so_far):
             os.mkdir(root + so_far)
             # What only its folder hides is hidden here too.
@@ -290,12 +345,14 @@ def try_out(root):
         content = bytes_of(file["content"])
         make(root + path, None, content, uid, gid, int(file["mode"], 8))
         files.append((path, content, uid, gid, int(file["mode"], 8)))
+    for one in request["builds"]:
+        make_folders(root, os.path.dirname(one["makes"]))
+        remove(root + one["makes"], None)
     # Not before: who owns a folder could put a link into its copy, for us to follow.
     os.chmod(root, 0o711)
     failed = []
     for one in request["builds"]:
         path = one["makes"]
-        remove(root + path, None)
         result = command(on_copy(one["argv"], root), umask=0o077)
         if result["code"] != 0 or not os.path.isfile(root + path):
             failed.append(dict(shown(result), argv=one["argv"]))
@@ -303,12 +360,12 @@ def try_out(root):
         uid, gid = owner_id(path, one["owner"]), group_id(path, one["group"])
         folder = parent(root + path)
         try:
-            handle = os.open(os.path.basename(path), os.O_RDONLY | os.O_NOFOLLOW, dir_fd=folder)
+            file = open_file(os.path.basename(path), folder, path)
         finally:
             os.close(folder)
-        with os.fdopen(handle, "rb") as file:
-            os.fchown(handle, uid, gid)
-            os.fchmod(handle, int(one["mode"], 8))
+        with file:
+            os.fchown(file.fileno(), uid, gid)
+            os.fchmod(file.fileno(), int(one["mode"], 8))
             files.append((path, file.read(), uid, gid, int(one["mode"], 8)))
     # What a check says of the whole tells more than a build that it made fail.
     checked = [(argv, command(on_copy(argv, root))) for argv in request["checks"]]
@@ -344,11 +401,48 @@ def censor():
     return shown(command(request["argv"]))
 
 
+def system_call(name, *arguments):
+    libc = ctypes.CDLL(None)
+    return getattr(libc, name)(*[ctypes.c_ulong(one) if isinstance(one, int) else one for one in arguments]) == 0
+
+
+@contextlib.contextmanager
+def folder_for_copies():
+    """The folder that stands for "/" in a check. A check may give up root's rights, and must then still reach it.
+
+    It lies in a folder that only root can enter. In a mount namespace for us and our commands, one that anybody can pass
+    covers that. On a node that permits no namespaces, the outer folder is opened instead.
+    """
+    new_namespace, bind, recursive, slave, detach = 0x20000, 0x1000, 0x4000, 0x80000, 2
+    outer = tempfile.mkdtemp(prefix="pulumi-pacemaker-", dir=staging_folder)
+    root, cover, mounts = outer + "/copy", outer + "/cover", []
+
+    def mount(source, target, flags):
+        return system_call("mount", os.fsencode(source), os.fsencode(target), None, flags, None)
+
+    try:
+        for folder in (root, cover, cover + "/copy"):
+            os.mkdir(folder)
+        os.chmod(cover, 0o711)
+        if os.geteuid() == 0:
+            if system_call("unshare", new_namespace) and mount("none", "/", recursive | slave):
+                for source, target in ((root, cover + "/copy"), (cover, outer)):
+                    if not mount(source, target, bind | recursive):
+                        break
+                    mounts.append(target)
+            if outer not in mounts:
+                os.chmod(outer, 0o711)
+        yield root
+    finally:
+        for target in reversed(mounts):
+            system_call("umount2", os.fsencode(target), detach)
+        shutil.rmtree(outer, ignore_errors=True)
+
+
 def stage():
     for file in request["files"] + [{"path": one["makes"]} for one in request["builds"]]:
         look_at(file["path"])
-    root = tempfile.mkdtemp(prefix="pulumi-pacemaker-", dir=staging_folder)
-    try:
+    with folder_for_copies() as root:
         files, failed, reports = try_out(root)
         answer = {"failed": [without_root(one, root) for one in failed], "reports": [without_root(one, root) for one in reports]}
         if not failed and request.get("trial"):
@@ -369,8 +463,6 @@ def stage():
             finally:
                 os.close(folder)
         return answer
-    finally:
-        shutil.rmtree(root, ignore_errors=True)
 
 
 def create_folders():
@@ -417,7 +509,7 @@ def keep_type(old, new, folder):
     handles = []
     try:
         for name in (old, new):
-            handles.append(os.open(name, os.O_RDONLY | os.O_NOFOLLOW, dir_fd=folder))
+            handles.append(os.open(name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=folder))
         os.setxattr(handles[1], label, os.getxattr(handles[0], label))
     except OSError:
         # There is none, or no SELinux.

@@ -564,7 +564,7 @@ touch -d '1 hour ago' *.cf`);
     const checked = refusalOf({ main: access("texthash:/srv/fifo") });
     await eventually("the trial's smtpd", async () => /smtpd/.test(await leftovers()) || undefined);
     await shell(`folder=$(echo /run/pulumi-pacemaker-*)
-        kill $(ps -e -o ppid= -o pidns= -o args= -ww | awk -v own="$(ps -o pidns= -p 1)" -v copy="$folder/etc" '$2 == own + 0 && $3 ~ /python/ && index($0, copy) { print $1 }')`);
+        kill $(ps -e -o ppid= -o pidns= -o args= -ww | awk -v own="$(ps -o pidns= -p 1)" -v copy="$folder/copy/etc" '$2 == own + 0 && $3 ~ /python/ && index($0, copy) { print $1 }')`);
     assert.match(await checked, /Python exited with code 1/);
     await eventually("the trial to be gone", async () => (await leftovers()) === "" || undefined);
   });
