@@ -19,7 +19,7 @@ def node(monkeypatch):
     monkeypatch.setattr(daemons, "os", Mock(kill=kill))
     monkeypatch.setattr(daemons, "syslog", Mock())
 
-    def run(answering, hung):
+    def run(answering, hung, of_other_user=()):
         names, lines = [*answering, *hung], []
         for number, name in enumerate(names):
             address, server = f"@test-{os.getpid()}-{number}@@", socket.socket(socket.AF_UNIX)
@@ -32,6 +32,8 @@ def node(monkeypatch):
         owners = {line: [Process(number, names[number], 1, False)] for number, line in enumerate(lines)}
         monkeypatch.setattr(daemons, "output_of", lambda *_: lines)
         monkeypatch.setattr(daemons, "owners_in", owners.get)
+        users = {f"/proc/{pid}/status": 54321 if name in of_other_user else 0 for pid, name in enumerate(names)}
+        monkeypatch.setattr(daemons, "read_text", lambda path: f"Uid:\t{users[path]}\t0\t0\t0\n", raising=False)
         daemons.kill_hung_daemons()
         return sorted(names[arguments[0]] for arguments, _ in kill.call_args_list)
 
@@ -49,3 +51,7 @@ def test_only_the_daemons_of_pacemaker_that_do_not_answer_are_killed(node):
 
 def test_nothing_is_killed_while_corosync_hangs(node):
     assert node([], ["corosync", "pacemaker-based"]) == []
+
+
+def test_a_process_of_another_user_is_no_daemon_whatever_its_name(node):
+    assert node([], ["corosync", "pacemaker-based"], of_other_user=["corosync"]) == ["pacemaker-based"]

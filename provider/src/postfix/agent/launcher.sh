@@ -14,6 +14,8 @@ working=$state/$resource.working
 
 # The state folder is in memory, and so takes temporary files while the disk is full or read-only.
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin TMPDIR="$state"
+# The folder is shared with other agents, and any user could lock a file in it that they can read.
+umask 077
 
 # A resident process serves only the operation that has started it. Python is killed while there is time to answer.
 seconds=$((${OCF_RESKEY_CRM_meta_timeout:-60000} / 1000))
@@ -109,7 +111,7 @@ is_failover() {
   [ "$task" = grace ] && cib_has "/cib/status/node_state[@uname='$node']/transient_attributes/instance_attributes[$ban]"
 }
 
-mark_started() { [ -e "$started" ] || { mkdir -p "$state" && true >"$started"; }; }
+mark_started() { [ -e "$started" ] || { (umask 022 && mkdir -p "$state") && true >"$started"; }; }
 
 run_monitor() {
   if run_modules; then

@@ -4,13 +4,13 @@ They are two processes because an attempt can take many seconds, during which a 
 """
 
 import contextlib
-import fcntl
 import pickle
 import sys
 import time
 from typing import Callable, NamedTuple, Optional
 
 from pulumi_pacemaker.base.cache import Cache, stamp_of
+from pulumi_pacemaker.base.locks import lock
 from pulumi_pacemaker.check.acting import carry_out
 from pulumi_pacemaker.check.observing import read_facts, read_settings
 from pulumi_pacemaker.decision.actions import Do
@@ -19,6 +19,9 @@ from pulumi_pacemaker.decision.facts import Facts, Role
 from pulumi_pacemaker.network.attachment import Report
 from pulumi_pacemaker.pacemaker import cluster
 from pulumi_pacemaker.pacemaker.ocf import option, state_folder
+
+# The other process may be waiting for several commands.
+LOCK_SECONDS = 4 * cluster.COMMAND_TIMEOUT_SECONDS
 
 
 class Shared(NamedTuple):
@@ -65,7 +68,7 @@ class Stepper:
         """
         self.file.touch(0o600)
         with self.file.open("r+b") as file:
-            fcntl.flock(file, fcntl.LOCK_EX)
+            lock(file, LOCK_SECONDS)
             shared = self.load(file.read())
             if shared.cib_version == self.cib_version and time.monotonic() < shared.read_at + status_seconds:
                 self.facts = self.facts._replace(read_at=shared.read_at)

@@ -5,6 +5,7 @@ A node whose Pacemaker hangs stays a member of the cluster. Without fencing, no 
 
 import contextlib
 import os
+import pwd
 import re
 import select
 import signal
@@ -13,9 +14,20 @@ import syslog
 import time
 from typing import Dict, Set
 
-from pulumi_pacemaker.base.owners import Process, output_of, owners_in
+from pulumi_pacemaker.base.owners import Process, output_of, owners_in, read_text
 
 ANSWER_SECONDS = 5
+
+
+def is_daemon(process: Process) -> bool:
+    """Any user can give a process such a name, and can listen on an abstract socket."""
+    if process.name != "corosync" and not process.name.startswith("pacemaker"):
+        return False
+    users = {0}
+    with contextlib.suppress(KeyError):
+        users.add(pwd.getpwnam("hacluster").pw_uid)
+    found = re.search(r"(?m)^Uid:\s*(\d+)", read_text(f"/proc/{process.pid}/status"))
+    return found is not None and int(found.group(1)) in users
 
 
 def listening_daemons() -> Dict[Process, str]:
@@ -25,7 +37,7 @@ def listening_daemons() -> Dict[Process, str]:
         for line in output_of("ss", "-Hxlp")
         for name in re.findall(r"^u_str .*?\s(@\S+)", line)
         for owner in owners_in(line)
-        if owner.name == "corosync" or owner.name.startswith("pacemaker")
+        if is_daemon(owner)
     }
 
 
