@@ -113,6 +113,7 @@ export class Guide {
     const nameTargets = `sed -i '/:9664/s/\\[.*\\]/${targets}/' /etc/prometheus/prometheus.yml`;
     return replacements
       .reduce((text, [from, to]) => text.replaceAll(from, to), block)
+      .replace("192.0.2.11, 192.0.2.12", ours.map(({ address }) => address).join(", "))
       .replace("promtool check", `${nameTargets}; $&`);
   }
 }

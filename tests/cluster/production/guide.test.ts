@@ -18,6 +18,7 @@ import {
   installAlerts,
   previewChange,
 } from "./deployedGuide";
+import { assertClosedPorts } from "./ports";
 import { assertPreviews, changesNodes, commonChanges, host, set, type Change } from "./previews";
 
 const changes: Record<string, Change> = {
@@ -39,6 +40,10 @@ for (const suite of onlyOn("bookworm"))
       assert.deepEqual(errors, []);
       assert.deepEqual(await missingAfter(nextHop.relay, accepted, 180_000), []);
     }
+
+    await t.test("only the nodes reach pcsd, and besides them only the monitoring host reaches the exporter", () =>
+      assertClosedPorts(lab),
+    );
 
     await assertPreviews(t, changes, (change) => previewChange(guide, change));
 
