@@ -1,9 +1,9 @@
 name: smtp-stack
-description: Postfix behind a floating address on a Pacemaker cluster
+description: Postfix behind a floating address on two machines, which become a Pacemaker cluster
 runtime: nodejs
 # Without this line Pulumi would run the "main" of package.json, which is the library.
 main: index.ts
-# The cluster is reached by pacemaker:connection, an object: see the README.
+# The machines are reached by pacemaker:connection, an object: see docs/getting-started/first-use.md.
 config:
   ip:
     type: string

@@ -37,7 +37,7 @@ async function tour(wanted: Suite | undefined, stage: Stage): Promise<void> {
     heading(title);
   };
   try {
-    begin(stage === "bare" ? "Three bare machines on this machine" : "A cluster of three nodes on this machine");
+    begin(stage === "bare" ? "Two bare machines on this machine" : "Two machines with Debian's cluster packages");
     const lab = await bringUp(wanted, stage, figures, signal);
     if (stage === "bare" && !stackExists(lab))
       await showOnNode(
@@ -61,8 +61,7 @@ async function tour(wanted: Suite | undefined, stage: Stage): Promise<void> {
       `The program: ${stack.project}/index.ts. Its configuration, with the connection to the nodes:\n` +
         `${stack.configFile}\n`,
     );
-    // Bare machines have no cluster to ask yet.
-    if (stage !== "bare") await endStandby(lab, signal);
+    if (known) await endStandby(lab, signal);
     // The cluster may have been reset, or worked on by hand, since the state was written.
     if (known) await pulumi(stack, ["refresh", "--yes", "--skip-preview"], signal);
     const up = await pulumi(stack, ["up", "--yes", "--skip-preview"], signal);
@@ -102,11 +101,10 @@ async function bringUp(
   signal: AbortSignal,
 ): Promise<Lab> {
   const started = Date.now();
-  const { lab, isReused } = await ensureLab({ name: labName, suite: wanted, stage }, stopwatch(), signal);
+  const { lab, isReused } = await ensureLab({ name: labName, suite: wanted, stage, nodes: 2 }, stopwatch(), signal);
   if (!isReused) figures.push(["lab up", seconds(Date.now() - started)]);
   const nodes = lab.nodes.map(({ name, address }) => `${name} ${address}`);
-  const versions = lab.stage ? "" : `, Pacemaker ${lab.versions.pacemaker}, pcs ${lab.versions.pcs}`;
-  say(`\n${nodes.join(", ")}; Debian ${lab.suite}${versions}`);
+  say(`\n${nodes.join(", ")}; Debian ${lab.suite}`);
   return lab;
 }
 
@@ -120,7 +118,7 @@ function summary(figures: readonly [string, string][], node: string): void {
       `Be on a node:              npm run lab -- ssh node-01 --name ${labName}`,
       `Look without logging in:   npm run lab -- exec node-01 --name ${labName} -- pcs status`,
       `Kill Postfix's master:     npm run lab -- exec ${node} --name ${labName} -- pkill -9 -x master`,
-      `  it is back within 30 s:  npm run lab -- exec ${node} --name ${labName} -- crm_mon --one-shot`,
+      `  the address has moved:   npm run lab -- exec ${node} --name ${labName} -- crm_mon --one-shot`,
       `Cut a node's power:        npm run lab -- exec ${node} --name ${labName} -- poweroff -ff`,
       `  bring it back:           npm run lab -- start ${node} --name ${labName}`,
       `Ask Pulumi:                npm run demo -- pulumi stack output`,
@@ -168,7 +166,7 @@ async function main(): Promise<number> {
       say(usage);
       return 0;
     case "tour":
-      await tour(command.suite, command.fromScratch ? "bare" : "cluster");
+      await tour(command.suite, command.fromScratch ? "bare" : "installed");
       return 0;
     case "down":
       await down();

@@ -10,7 +10,7 @@ export class UsageError extends Error {}
 
 export const usage = `Usage: npm run demo [-- WHAT]
 
-  (nothing)            bring up a cluster, run the program at the top of this repository on it, and show that it works
+  (nothing)            bring up two machines, run the README's program on them, and show that it works
   --suite ${suites.join("|")}
                        the nodes' Debian: ${suites[0]}, or what is up already, unless told
   --from-scratch       start from machines without the cluster packages, and run examples/from-scratch. It may be

@@ -34,15 +34,17 @@ export async function readEpoch(lab: Lab, signal: AbortSignal): Promise<number> 
   return cib.version.epoch;
 }
 
-/** The one node that runs them all; undefined where there is none, or something is on its way. */
-export function nodeOf(status: ClusterStatus, resources: readonly string[]): string | undefined {
-  const nodes = resources.map((id) => {
-    const found = status.resources.get(id);
-    return found?.role === "Started" && found.nodes.length === 1 && found.pending === undefined
-      ? found.nodes[0]
-      : undefined;
-  });
-  return new Set(nodes).size === 1 ? nodes[0] : undefined;
+export async function runsPacemaker(lab: Lab, signal: AbortSignal): Promise<boolean> {
+  const argv = ["systemctl", "is-active", "--quiet", "pacemaker"];
+  return (await execOnNode(lab, firstNode(lab), argv, { timeoutMs: commandMs, signal })).code === 0;
+}
+
+/** The one node that runs the resource; undefined where there is none, or it is on its way. */
+export function nodeOf(status: ClusterStatus, id: string): string | undefined {
+  const found = status.resources.get(id);
+  return found?.role === "Started" && found.nodes.length === 1 && found.pending === undefined
+    ? found.nodes[0]
+    : undefined;
 }
 
 async function read(lab: Lab, node: string, argv: readonly string[], signal?: AbortSignal): Promise<string> {

@@ -4,7 +4,7 @@ import { waitUntil } from "../../lab/wait";
 import { clientCount, describeLoad, underLoad, type LoadSummary } from "../../harness/delivery/load";
 import { nodeOf, readStatus, showOnNode } from "./cluster";
 import { say } from "./screen";
-import { activeNode, members } from "./tour";
+import { activeNode, addressId } from "./tour";
 
 /** Postfix delivers this mail into a mailbox of the node that has accepted it. */
 const recipient = "root@localhost";
@@ -21,7 +21,7 @@ export async function plannedMove(lab: Lab, signal: AbortSignal): Promise<LoadSu
     try {
       await showOnNode(lab, from, `pcs node standby ${from}`, signal);
       const look = async (): Promise<string | undefined> =>
-        [undefined, from].includes(nodeOf(await readStatus(lab, signal), members)) ? "it does not yet" : undefined;
+        [undefined, from].includes(nodeOf(await readStatus(lab, signal), addressId)) ? "it does not yet" : undefined;
       await waitUntil(`the stack to run on another node than ${from}`, look, {
         timeoutMs: 120_000,
         intervalMs: 200,

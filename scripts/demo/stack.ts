@@ -31,7 +31,7 @@ export function stackOn(lab: Lab, bin: string): Stack {
   return {
     lab,
     bin,
-    project: lab.stage ? join(REPO, "examples/from-scratch") : REPO,
+    project: lab.stage === "bare" ? join(REPO, "examples/from-scratch") : REPO,
     dir,
     configFile: configFileOf(lab),
     env: { ...Object.fromEntries(own), ...offlineEnv(dir), PATH: pathWith(bin) },
@@ -102,12 +102,8 @@ export async function configure(stack: Stack, signal: AbortSignal): Promise<void
     `ip=${lab.floatingAddress}`,
     `cidrNetmask=${lab.cidrNetmask}`,
     `pacemaker:connection.user=${lab.user}`,
-    ...lab.hosts.flatMap((host, index) => [
-      `pacemaker:connection.hosts[${index}]=${host}`,
-      // The keys of new machines are not known.
-      ...(lab.stage ? [] : [`pacemaker:connection.hostKeys["${host}"]=${lab.hostKeys[host]}`]),
-    ]),
-    ...(lab.stage ? ["withoutFencing=true"] : []),
+    ...lab.hosts.map((host, index) => `pacemaker:connection.hosts[${index}]=${host}`),
+    ...(lab.stage === "bare" ? ["waitForQuorum=false"] : []),
   ];
   const stackOption = ["--stack", stackName];
   await pulumi(["config", "set-all", ...stackOption, "--path", ...plain.flatMap((pair) => ["--plaintext", pair])], dir);

@@ -1,13 +1,14 @@
 /** The demo itself, act by act. Each takes what it needs, shows what it does, and returns what it measured. */
 
 import type { Lab } from "../../lab";
-import { nodeOf, readEpoch, readStatus, showOnClient, showOnNode } from "./cluster";
+import { nodeOf, readEpoch, readStatus, runsPacemaker, showOnClient, showOnNode } from "./cluster";
 import { smtpPort } from "../../harness/cluster/prober";
 import { runOnTerminal } from "./program";
 import { prompt, say } from "./screen";
 import { pulumiArgv, type Stack } from "./stack";
 
-export const members = ["smtp_ip", "smtp_service"];
+/** Postfix runs on both nodes, so the address alone says which one is active. */
+export const addressId = "smtp_ip";
 
 /** Runs the CLI on the stack, shown as a person can type it. Returns the milliseconds that it took. */
 export async function pulumi(stack: Stack, argv: readonly string[], signal: AbortSignal): Promise<number> {
@@ -23,15 +24,16 @@ export async function pulumi(stack: Stack, argv: readonly string[], signal: Abor
   return Date.now() - started;
 }
 
-/** The node that runs the stack. */
+/** The node that has the address. */
 export async function activeNode(lab: Lab, signal: AbortSignal): Promise<string> {
-  const node = nodeOf(await readStatus(lab, signal), members);
-  if (node === undefined) throw new Error(`${members.join(" and ")} do not run on one node`);
+  const node = nodeOf(await readStatus(lab, signal), addressId);
+  if (node === undefined) throw new Error(`${addressId} does not run on exactly one node`);
   return node;
 }
 
-/** An earlier run that was interrupted may have left one. */
+/** An earlier run that was interrupted may have left one. There is no cluster to ask after a destroy. */
 export async function endStandby(lab: Lab, signal: AbortSignal): Promise<void> {
+  if (!(await runsPacemaker(lab, signal))) return;
   const { nodes } = await readStatus(lab, signal);
   for (const { name } of nodes.filter(({ standby }) => standby))
     await showOnNode(lab, name, `pcs node unstandby ${name}`, signal);

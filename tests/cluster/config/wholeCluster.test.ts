@@ -38,7 +38,7 @@ const declared = (wanted: readonly One[]): string =>
 
 /**
  * Returns inputs for YAML, with the same references as in `declared`. With literal ids, a second `up` can update the
- * state of a constraint: see docs/getting-started/first-use.md.
+ * state of a constraint: see docs/getting-started/languages.md.
  */
 const withYamlReferences = (inputs: object): unknown =>
   JSON.parse(JSON.stringify(inputs), (key, value: unknown) =>
