@@ -75,6 +75,18 @@ export async function compile(go: string, program: GoProgram, out: string, log: 
   log(`  ${program.name}: done in ${Math.round((Date.now() - started) / 1000)} s`);
 }
 
+/** The folder with the sources of a module that a compiled program has used. */
+export async function sourcesOf(go: string, program: GoProgram, module: string): Promise<string> {
+  const args = ["list", "-mod=readonly", "-m", "-f", "{{.Dir}}", module];
+  const { code, stdout, stderr } = await command(go, args, {
+    cwd: program.module,
+    env: goEnvironment(),
+    timeout: 5 * 60_000,
+  });
+  if (code !== 0) throw new Error(`go list of ${module} failed:\n${tail(stderr)}`);
+  return stdout.trim();
+}
+
 function removeLeftovers(parent: string): void {
   for (const name of readdirSync(parent)) {
     if (name.startsWith(".building-")) rmSync(join(parent, name), { recursive: true });

@@ -1,9 +1,9 @@
 /** What programs in other languages need besides the CLI: for the tests alone. */
-import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { compile, findGo, goObstacle, type Log } from "./build";
+import { compile, findGo, goObstacle, sourcesOf, type Log } from "./build";
 import { cacheRoot } from "../places";
-import { flags, recipeHash, type GoProgram } from "./recipe";
+import { flags, HOSTS, recipeHash, type GoProgram } from "./recipe";
 import { OWN_VERSION } from "./version";
 
 const module = join(__dirname, "languages");
@@ -17,6 +17,12 @@ const PROGRAMS: readonly GoProgram[] = [
   { ...common, name: "pulumi-generate-sdk", package: "./generate" },
 ];
 
+const PYTHON_HOST: GoProgram = {
+  ...HOSTS,
+  name: "pulumi-language-python",
+  package: "github.com/pulumi/pulumi/sdk/v3/python/cmd/pulumi-language-python",
+};
+
 /** Folders to put first in the PATH. */
 export interface Languages {
   /** It has the host of programs in YAML. */
@@ -28,34 +34,57 @@ export interface Languages {
 /** Finds what an earlier run has built, or builds it; throws where it cannot. */
 export async function ensureLanguages(log: Log): Promise<Languages> {
   const hash = recipeHash(PROGRAMS, join(generator, "main.go"));
-  const folder = join(cacheRoot(), "languages", `${OWN_VERSION}-${hash}`);
-  const found = { yaml: join(folder, "yaml"), generators: join(folder, "generators") };
-  if (existsSync(folder)) return found;
+  const folder = await ensureBuilt(`${OWN_VERSION}-${hash}`, log, async (go, aside) => {
+    const [yaml, generators] = ["yaml", "generators"].map((name) => {
+      mkdirSync(join(aside, name));
+      return join(aside, name);
+    }) as [string, string];
+    await compile(go, PROGRAMS[0]!, yaml, log);
+    await compile(go, PROGRAMS[1]!, generators, log);
+    for (const language of ["python", "nodejs"])
+      symlinkSync(PROGRAMS[1]!.name, join(generators, `pulumi-language-${language}`));
+  });
+  return { yaml: join(folder, "yaml"), generators: join(folder, "generators") };
+}
+
+/**
+ * Returns the folder of the host that runs programs in Python. The engine does not pass it the option `virtualenv`, so
+ * it takes the `python3` of the PATH.
+ */
+export function ensurePythonHost(log: Log): Promise<string> {
+  return ensureBuilt(`python-${recipeHash([PYTHON_HOST])}`, log, async (go, aside) => {
+    await compile(go, PYTHON_HOST, aside, log);
+    const sdk = await sourcesOf(go, PYTHON_HOST, "github.com/pulumi/pulumi/sdk/v3");
+    const starter = "pulumi-language-python-exec";
+    copyFileSync(join(sdk, "python/cmd", starter), join(aside, starter));
+  });
+}
+
+/** Returns a folder of the cache. If it is missing, `fill` builds it aside first. */
+async function ensureBuilt(
+  name: string,
+  log: Log,
+  fill: (go: string, aside: string) => Promise<void>,
+): Promise<string> {
+  const folder = join(cacheRoot(), "languages", name);
+  if (existsSync(folder)) return folder;
   const { withLock } = await import("../../lab/processLock.mjs");
   await withLock(
     `${folder}.lock`,
     (pid) => log(`waiting for process ${pid}, which builds language hosts`),
     async () => {
-      if (!existsSync(folder)) await build(folder, log);
+      if (existsSync(folder)) return;
+      const go = findGo();
+      const obstacle = await goObstacle(go);
+      if (obstacle !== undefined)
+        throw new Error(`The language hosts cannot be built from their Go modules: ${obstacle}.`);
+      log(`building the hosts of other languages from their Go modules, once`);
+      const aside = `${folder}.building`;
+      rmSync(aside, { recursive: true, force: true });
+      mkdirSync(aside, { recursive: true });
+      await fill(go!, aside);
+      renameSync(aside, folder);
     },
   );
-  return found;
-}
-
-async function build(folder: string, log: Log): Promise<void> {
-  const go = findGo();
-  const obstacle = await goObstacle(go);
-  if (obstacle !== undefined) throw new Error(`The language hosts cannot be built from their Go modules: ${obstacle}.`);
-  log(`building the hosts of other languages from their Go modules, once`);
-  const aside = `${folder}.building`;
-  rmSync(aside, { recursive: true, force: true });
-  const [yaml, generators] = ["yaml", "generators"].map((name) => {
-    mkdirSync(join(aside, name), { recursive: true });
-    return join(aside, name);
-  }) as [string, string];
-  await compile(go!, PROGRAMS[0]!, yaml, log);
-  await compile(go!, PROGRAMS[1]!, generators, log);
-  for (const language of ["python", "nodejs"])
-    symlinkSync(PROGRAMS[1]!.name, join(generators, `pulumi-language-${language}`));
-  renameSync(aside, folder);
+  return folder;
 }

@@ -31,14 +31,15 @@ export function flags(version: string, ...more: string[]): string[] {
   ];
 }
 
+/** The last release of Pulumi's SDK module that carries the language hosts. Their own modules have no versions. */
+export const HOSTS = { module: join(__dirname, "language-nodejs"), flags: flags("3.68.0") };
+
 export const PROGRAMS: readonly GoProgram[] = [
   {
-    // The host's own module has no versions; this is the last SDK release that carries the host.
-    // It serves the engine above it and the SDKs of this project.
+    // It serves the engine below and the SDKs of this project.
+    ...HOSTS,
     name: "pulumi-language-nodejs",
-    module: join(__dirname, "language-nodejs"),
     package: "github.com/pulumi/pulumi/sdk/v3/nodejs/cmd/pulumi-language-nodejs",
-    flags: flags("3.68.0"),
   },
   {
     name: "pulumi",
