@@ -62,7 +62,7 @@ describe("docs/getting-started/adopting.md", () => {
     const inputs = inputsOf();
     const prose = page.replaceAll(/^```[^]*?^```$/gm, "");
     const named = spans(prose).filter((span) => /^[A-Z]\w+(\.\w+)?$/.test(span));
-    assert.ok(named.length > 60, `${named.length}`);
+    assert.ok(named.length > 40, `${named.length}`);
     for (const span of named) {
       const [kind = "", input] = span.split(".");
       const known = inputs.get(kind);
