@@ -9,9 +9,10 @@ import { startRelay } from "../../../harness/mail/relay";
 import { assertWhole, holders, macOf } from "../../../harness/network/stack";
 import { addressNode, everywhere, otherNodes, sh, waitForResults } from "../../../harness/postfix/stack";
 import { Faults, type Fault } from "../../../harness/withoutQuorum/faults";
-import { deployRelay, deployRelayOn, relayProgram } from "../../../harness/withoutQuorum/stack";
+import { deployRelayOn, relayProgram } from "../../../harness/withoutQuorum/stack";
 import type { Lab } from "../../../lab";
 import { families, onServiceNetwork, serviceFloatingAddress } from "../../../lab/serviceNetwork";
+import { assertClosedToLocalUsers, watchLocalUsers } from "./localUsers";
 
 const gateOf = async (lab: Lab, node: string) =>
   (await sh(lab, node, `crm_attribute -q -l reboot -N ${node} -n smtp_check_gate -G 2>/dev/null || :`)).trim();
@@ -51,7 +52,12 @@ const deafTo = (mac: string) =>
   `nft 'add table netdev deaf; add chain netdev deaf in { type filter hook ingress device eth1 priority 0; }; add rule netdev deaf in ether saddr ${mac} drop'`;
 
 test("a relay without quorum", async (t) => {
-  const { lab, project } = await deployRelay(t, 2, { hasIpv6: true });
+  const machines = await freshMachines(t, oneSuite("bookworm"), "installed", 2);
+  await watchLocalUsers(machines);
+  const { lab, project } = await deployRelayOn(t, machines, { hasIpv6: true });
+  await t.test("nothing that the deployment and the commands make can be written or locked by another user", () =>
+    assertClosedToLocalUsers(project, () => awaitWhole(lab)),
+  );
   const relay = await startRelay(lab);
   t.after(() => relay.stop());
   const faults = new Faults(lab);
