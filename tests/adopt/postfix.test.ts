@@ -94,7 +94,7 @@ describe("the module of an adopted Postfix", () => {
     assert.equal(input.main.smtpd_banner, line);
     assert.equal(input.maps["/etc/postfix/__proto__"]?.content, content);
     assert.equal(input.master["a/unix"], "- n n - - pipe\n      -o x=`y` argv=/bin/a ${sender} \\");
-    assert.match(listing, /^- \/etc\/\?\[2J: It does not exist/m);
+    assert.match(listing, /^- \/etc\/\\x1b\[2J: It does not exist/m);
   });
 
   test("removes what Debian installs, and sets what another machine would derive differently", async () => {

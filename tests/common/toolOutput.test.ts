@@ -50,3 +50,7 @@ test("an error names a command without its XML, its secrets and its long tail", 
   const command = withSecrets(["resource", "update", "a", "key=value", `note=${"x".repeat(200)}`], ["value"]);
   assert.equal(summarizeCommand(command), "pcs resource update a key=... ...");
 });
+
+test("output has no control characters but tabs and line ends", () => {
+  assert.equal(printable({}, "a\x1b[2J\tb\rc\r\nd\u202e\u00e4\x9b"), "a\\x1b[2J\tb\\x0dc\nd\\u202e\u00e4\\x9b");
+});

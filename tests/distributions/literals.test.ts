@@ -21,7 +21,11 @@ const related = /\/etc\/(pki|ssl|sysconfig|default|os-release)\b|\/usr\/lib(exec
 const packageTools = /\b(apt-get|apt-cache|dpkg(-query)?|dnf|yum|rpm) +(-|[a-z]+ -|install|update)|"dpkg-query"/g;
 
 /** These files drive the package managers, which takes different code and not only different values. */
-const drivers = ["cluster/machines/inspect.sh", "cluster/machines/install.sh", "adopt/postfix/survey.py"];
+const drivers = [
+  "cluster/machines/inspect.sh",
+  "cluster/machines/install.sh",
+  "python/pulumi_pacemaker/postfix/survey.py",
+];
 
 const hasWhole = (code: string, text: string): boolean =>
   code.split(text).some((rest, index) => index > 0 && !/^\w/.test(rest));

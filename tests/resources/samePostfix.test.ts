@@ -14,7 +14,7 @@ import { declareResource } from "./declare";
 const stderr = captureStderr();
 
 /** A cluster in which only node-02 has a relayhost. Each node applies the parameters that it is sent. */
-function withRelay(unreadable?: string) {
+function withRelay(unreadable?: string, omissions: Record<string, string> = {}) {
   const { cluster, connection: login } = newCluster();
   const connection = { ...login, sudo: false };
   const reads: string[] = [];
@@ -31,7 +31,7 @@ function withRelay(unreadable?: string) {
         ...(node.name === "node-02" && { relayhost: "[relay.example.org]" }),
         ...JSON.parse(request).main,
       };
-      return { code: 0, stdout: JSON.stringify(postfixSetup({ main })), stderr: "" };
+      return { code: 0, stdout: JSON.stringify({ ...postfixSetup({ main }), omissions }), stderr: "" };
     };
   }
   const service = { connection, resourceId: "mail", unit: "postfix" };
@@ -54,6 +54,13 @@ describe("the takeover of a Postfix that serves", () => {
           `.*"postfix" input.*adopt --postfix .*"verifySync: false". Nothing was changed.`,
       ),
     });
+  });
+
+  test("is not refused for a file that was left out, and names it without control characters", async () => {
+    const { compare, declare } = withRelay(undefined, { "/srv/a\x1b[2J\nb": "the user list controls it" });
+    declare({ main: { relayhost: "[other]" } });
+    await compare();
+    assert.match(stderr.text, /not compared in full:\n +node-01: \/srv\/a\\x1b\[2J\\x0ab: the user list controls it\n/);
   });
 
   test("masks a value that is a secret of the program", async () => {

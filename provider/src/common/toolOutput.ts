@@ -21,7 +21,21 @@ export function printable({ secrets }: OutputSource, output: string): string {
   // A tool may name the cause at its start or at its end.
   const surplus = lines.length - maxLines;
   if (surplus > 1) lines.splice(maxLines / 2, surplus, `(${surplus} lines omitted)`);
-  return lines.map((line) => (line.length > maxLineLength ? `${line.slice(0, maxLineLength)}...` : line)).join("\n");
+  return lines
+    .map((line) => (line.length > maxLineLength ? `${line.slice(0, maxLineLength)}...` : line))
+    .map((line) => line.replace(/[^\t]+/g, printableName))
+    .join("\n");
+}
+
+/**
+ * Returns a name that somebody else has chosen, such as that of a file, without the characters that would end the line,
+ * command a terminal or reverse the text. Each becomes its code, such as "\x1b".
+ */
+export function printableName(name: string): string {
+  return name.replace(/[\p{Cc}\p{Surrogate}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu, (character) => {
+    const code = character.charCodeAt(0).toString(16).padStart(2, "0");
+    return code.length === 2 ? `\\x${code}` : `\\u${code.padStart(4, "0")}`;
+  });
 }
 
 /** Like `printable`, and indents the result. */

@@ -1,6 +1,7 @@
 /** The shell scripts of a drain, which delivers the mail queue of a stopped Postfix, and the parser of their output. */
 import { debian } from "../common/distributions";
-import { shellLibrary } from "../python/program";
+import { runPython } from "../common/python";
+import { programOf, shellLibrary } from "../python/program";
 import { quoteArgv } from "../common/quote";
 import { scaleLimit, type TimeoutScale } from "../common/timeoutFactor";
 import { handicapKinds, type Handicap } from "./drainHandicaps";
@@ -83,9 +84,15 @@ export interface LogPosition {
   readonly offset: number;
 }
 
+/** Returns a script like that of `scriptOf`, for a step that reads the log. */
+function logScriptOf(instance: string, step: string, { since, offset }: LogPosition): string {
+  const printFrom = `printFrom() { ${runPython} -c ${quoteArgv([programOf("postfix.logtail")])} "$@"; }`;
+  return scriptOf(instance, `${printFrom}\n${step}`, { SINCE: since.toFixed(6), OFFSET: offset });
+}
+
 /** Returns the script that prints "ended" if the drain has stopped, and the number of `postponed` messages. */
-export function drainProgressScript(instance: string, { since, offset }: LogPosition): string {
-  return scriptOf(instance, "reportProgress", { SINCE: since.toFixed(6), OFFSET: offset });
+export function drainProgressScript(instance: string, position: LogPosition): string {
+  return logScriptOf(instance, "reportProgress", position);
 }
 
 /**
@@ -94,12 +101,8 @@ export function drainProgressScript(instance: string, { since, offset }: LogPosi
  *
  * @param copies The units of which the drain has started a copy.
  */
-export function endDrainScript(
-  instance: string,
-  { since, offset }: LogPosition,
-  copies: readonly string[] = [],
-): string {
-  return scriptOf(instance, quoteArgv(["endDrain", ...copies]), { SINCE: since.toFixed(6), OFFSET: offset });
+export function endDrainScript(instance: string, position: LogPosition, copies: readonly string[] = []): string {
+  return logScriptOf(instance, quoteArgv(["endDrain", ...copies]), position);
 }
 
 const obstacleKinds = ["bus", "needs", "failed", "ancient"] as const;

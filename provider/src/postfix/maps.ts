@@ -3,7 +3,7 @@ import { tablePackage } from "../common/distributions";
 import { refusedChange } from "../common/errors";
 import type { FileBuild, DesiredFile } from "../model/files";
 import { runPython } from "../common/python";
-import { readNodeScript } from "../common/nodeScripts";
+import { programOf } from "../python/program";
 
 /**
  * The table types that postmap builds, each with the extension of the built file. See postmap(1) and DATABASE_README.
@@ -25,10 +25,9 @@ export interface TableNode {
   readonly altered: readonly string[];
 }
 
-/** Returns the command that runs tables.py on a node. Error messages refer to the command by `label`. */
+/** Returns the command that runs the module postfix.tables on a node. Error messages refer to the command by `label`. */
 function tablesCommand(label: string, ...args: readonly string[]): string[] {
-  const script = readNodeScript(__dirname, "tables.py");
-  return ["/bin/sh", "-c", `exec ${runPython} -c "$@"`, label, script, ...args];
+  return ["/bin/sh", "-c", `exec ${runPython} -c "$@"`, label, programOf("postfix.tables"), ...args];
 }
 
 /**

@@ -44,7 +44,7 @@ export interface QueueStatus extends Queue {
  *
  * A message's age comes from its file's birth time, because the modification time of a deferred message is that of its
  * next attempt (qmgr(8)). If the file system records no birth time, root reads the arrival time from the queue file
- * (the first T record with a time). Other users get the file's change time, which may be that of the last attempt.
+ * (the first T record with a time), with the rights of the queue's owner, who can replace its names. Other users get the file's change time, which may be that of the last attempt.
  *
  * Only root and Postfix may read the queue. Other users run `find` through sudo, as one command that a sudoers rule can
  * name. A file without the owner's execute bit is no message yet, or the rest of a broken session. A second `find`
@@ -92,7 +92,9 @@ if echo "$counts" | grep -Eq '^(incoming|maildrop) '; then
 fi
 echo "$counts"
 case "$sudo$counts" in "sudo"*) ;; *"births lost"*)
-  echo arrived $(find incoming maildrop active deferred hold -type f -perm -100 -exec \\
+  asOwner=
+  [ "$(id -u)" != 0 ] || asOwner="setpriv --reuid=$(stat -Lc %u active 2>/dev/null || echo 0) --regid=65534 --clear-groups"
+  echo arrived $($asOwner find incoming maildrop active deferred hold -type f -perm -100 -exec \\
     timeout ${scaleLimit(scale, 10)} grep -aohm1 'T.[0-9]\\{10\\} [0-9]' {} + 2>/dev/null | cut -c3-12 | sort -n | head -n 1);;
 esac
 echo end

@@ -1,4 +1,5 @@
 /** Compares the Postfix of the nodes. Previews, the refusal of a first update, `lint` and `explain` all use this. */
+import { printableName } from "../common/toolOutput";
 import { isParameterOfReleases, isServiceOfReleases } from "./debianReleases";
 import { describeDefault, findDifferingDefaults, isSameDefault } from "./defaultDifferences";
 import { findDifferingParameters } from "./mainCf";
@@ -41,6 +42,13 @@ interface Aspect {
 }
 
 type Setups = ReadonlyMap<string, PostfixSetup>;
+
+/** Returns a line for each file that was left out of the comparison because another user controls it. */
+export function listOmissions(setups: Setups): string[] {
+  return [...setups].flatMap(([node, { omissions = {} }]) =>
+    Object.entries(omissions).map(([path, reason]) => printableName(`${node}: ${path}: ${reason}`)),
+  );
+}
 
 /** @param setups the setup of each node that could be read, keyed by node name */
 export function findSetupDifferences(setups: Setups, options: ComparisonOptions = {}): SetupDifference[] {
@@ -101,7 +109,7 @@ function listAspects(setups: Setups, perNode: PerNodeValues | undefined): Aspect
   }));
   // If only some nodes name a file or have a need, a parameter differs. That is reported, unless it is intended.
   const files = keysOf("files").map((path): Aspect => ({
-    subject: path,
+    subject: printableName(path),
     concerns: (setup) => path in setup.files,
     isSame: (a, b) =>
       isOwnFile(path, a) && isOwnFile(path, b) ? !a.files[path] === !b.files[path] : isSameFile(path, a, b),

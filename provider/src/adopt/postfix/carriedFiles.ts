@@ -10,7 +10,7 @@ import { formatOfTableType } from "../../postfix/textFormats";
 import { existingFolders, isSnakeoil } from "./debian";
 import { commentOutEntries } from "./fileText";
 import { describeJobs, explainMaintained } from "./maintainedFiles";
-import { readLimits, type NamedFile } from "./namedFiles";
+import { maxForeignReferences, readLimits, type NamedFile } from "./namedFiles";
 import { note, type Note } from "./note";
 import { sniParameter } from "./references";
 import { isSecretFile } from "./secrets";
@@ -51,6 +51,7 @@ export function carryFiles(named: readonly NamedFile[]): { files: CarriedFile[];
       files.push(toCarriedFile(file, found, content));
       notes.push(...contentNotes, ...describeJobs(file));
     }
+    if (file.namesTooMany) notes.push(note("missing", file.path, tooManyNames));
   }
   const surplus = findSurplusSecrets(files);
   const tooLarge = ({ path }: CarriedFile): Note =>
@@ -66,6 +67,10 @@ export function carryFiles(named: readonly NamedFile[]): { files: CarriedFile[];
 }
 
 const declareAdvice = "Copy it to each node, or let the program read it from a file.";
+
+const tooManyNames =
+  `The files that it names were not read: adopt follows ${maxForeignReferences} names in all out of files that ` +
+  `other users than root control. Copy these files to each node.`;
 
 /** The program keeps the path, because the server may become a node, and the others may have its distribution. */
 function describeBundle(path: string): Note[] {
@@ -99,6 +104,10 @@ function explainOmission({
       note("package", debian.packages.placeholder, "It makes the self-signed certificate, which differs on each node."),
     ];
   if (isAuthorityBundle(path)) return describeBundle(path);
+  if (found.state === "refused")
+    return missing(
+      `It was not read, because ${found.reason}. Check whether Postfix is meant to use it, and only then copy it to each node.`,
+    );
   if (found.package && /^\/usr\//.test(path)) return [note("package", found.package, `It has ${path}.`)];
   // It may be binary, too large, or only built. The advice for these cases would end in a declared copy.
   const maintained = found.state === "absent" && !isOnlyBuilt ? undefined : explainMaintained({ path, jobs });

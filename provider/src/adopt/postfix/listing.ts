@@ -1,5 +1,6 @@
 /** Formats what the user must know about an adopted Postfix, for the terminal and for the head of the module. */
 import { groupEntries } from "../../common/groups";
+import { printableName } from "../../common/toolOutput";
 import { maintainedTableHint } from "../../postfix/maintainedTables";
 import type { AdoptedPostfix } from ".";
 import type { Note } from "./note";
@@ -34,6 +35,6 @@ export function formatListing(
     : [];
   return [[`The configuration of Postfix ${version} on ${host}.`], secrets, ...sections, tables]
     .filter((lines) => lines.length > 0)
-    .map((lines) => lines.map((line) => line.replace(/[\p{Cc}\p{Surrogate}]/gu, "?")).join("\n"))
+    .map((lines) => lines.map(printableName).join("\n"))
     .join("\n\n");
 }

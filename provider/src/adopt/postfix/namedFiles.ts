@@ -5,13 +5,16 @@ import { builtTablePath, isBuiltType, isTextType, type ToolTable } from "../../p
 import { isSnakeoil } from "./debian";
 import { decodeFile } from "./fileText";
 import { findNestedReferences, findReferences, sniParameter, type Reference } from "./references";
-import type { Configuration, Job, ReadLimits, Server, ServerFile, TableAudit } from "./server";
+import type { Authors, Configuration, Job, ReadLimits, Server, ServerFile, TableAudit } from "./server";
 
 /** The files go through one ssh command, and then into the program and into every state of the stack. */
 export const readLimits: ReadLimits = { each: 1024 * 1024, total: 8 * 1024 * 1024 };
 
 /** The most paths in one command line. */
 const batchSize = 100;
+
+/** The most references that are followed out of files that other users control. */
+export const maxForeignReferences = 1000;
 
 export interface NamedFile {
   readonly path: string;
@@ -26,6 +29,8 @@ export interface NamedFile {
   readonly audit?: TableAudit | undefined;
   /** The jobs that name the file, if it is a table or a list. */
   readonly jobs?: readonly Job[];
+  /** Whether the files that it names were not read, because they would exceed `maxForeignReferences`. */
+  readonly namesTooMany?: boolean;
 }
 
 /** Whether each machine has a file of its own at this path, which must not be read. */
@@ -64,18 +69,35 @@ export function lookAtFiles(server: Server, paths: readonly string[]): Promise<M
   return askInBatches([...new Set(paths)], (batch) => server.files(batch, { each: 0, total: 0 }));
 }
 
+/** The references that stand in files with the same authors. */
+interface Round {
+  readonly namedBy: Authors;
+  readonly references: readonly Reference[];
+}
+
 /** Reads the files, then the files that these name, and so on. */
 async function readClosure(server: Server, start: readonly Reference[]): Promise<NamedFile[]> {
-  const files = new Map<string, NamedFile & { references: Reference[] }>();
+  const files = new Map<string, NamedFile & { references: Reference[]; readFor: string }>();
   const visited = new Set<string>();
+  const pending = new Map<string, Round>([["", { namedBy: [], references: start }]]);
   let total = readLimits.total;
-  const read = async (batch: readonly string[]): Promise<ServerFile[]> => {
-    const found = await server.files(batch, { ...readLimits, total });
-    for (const file of found) if (file.state === "read") total -= file.content.length;
-    return found;
-  };
-  for (let pending = start; pending.length > 0;) {
-    const paths = [...new Set(pending.map(({ path }) => path))].filter((path) => !files.has(path));
+  let foreignCount = 0;
+  while (pending.size > 0) {
+    // What only root has named comes first, so that another user's list cannot change how it is read.
+    const key = pending.has("") ? "" : [...pending.keys()][0]!;
+    const { namedBy, references } = pending.get(key)!;
+    pending.delete(key);
+    const read = async (batch: readonly string[]): Promise<ServerFile[]> => {
+      const found = await server.files(batch, { ...readLimits, total }, namedBy);
+      for (const file of found) if (file.state === "read") total -= file.content.length;
+      return found;
+    };
+    // A file that was refused to one user may belong to another one, who names it too.
+    const isOpen = (path: string): boolean => {
+      const known = files.get(path);
+      return !known || (known.found.state === "refused" && ![key, ""].includes(known.readFor));
+    };
+    const paths = [...new Set(references.map(({ path }) => path))].filter(isOpen);
     const found = new Map([
       ...(await lookAtFiles(server, paths.filter(isOwnToEachMachine))),
       ...(await askInBatches(
@@ -85,16 +107,26 @@ async function readClosure(server: Server, start: readonly Reference[]): Promise
     ]);
     for (const [path, file] of found) {
       const text = file.state === "read" ? decodeFile(file.content) : undefined;
-      files.set(path, { path, references: [], found: file, text });
+      files.set(path, { path, references: [], found: file, text, readFor: key });
     }
-    pending = pending.flatMap((reference) => {
-      const key = JSON.stringify(reference);
-      if (visited.has(key)) return [];
-      visited.add(key);
+    for (const reference of references) {
       const file = files.get(reference.path)!;
+      const visit = JSON.stringify([key, reference]);
+      // A user must not give another meaning to a file that was read with the rights of somebody else.
+      if (file.readFor !== key || visited.has(visit)) continue;
+      visited.add(visit);
       file.references.push(reference);
-      return findNestedReferences(reference, file.text ?? "");
-    });
+      const nested = findNestedReferences(reference, file.text ?? "");
+      if (file.found.state !== "read" || nested.length === 0) continue;
+      const { authors = [] } = file.found;
+      if (authors.length > 0 && foreignCount + nested.length > maxForeignReferences) {
+        files.set(file.path, { ...file, namesTooMany: true });
+        continue;
+      }
+      if (authors.length > 0) foreignCount += nested.length;
+      const earlier = pending.get(authors.join())?.references ?? [];
+      pending.set(authors.join(), { namedBy: authors, references: [...earlier, ...nested] });
+    }
   }
   return [...files.keys()].sort().map((path) => ({ ...files.get(path)!, table: tableOf(files.get(path)!) }));
 }

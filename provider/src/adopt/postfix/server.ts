@@ -1,7 +1,6 @@
 /** Asks a server about its Postfix over ssh. */
 import { debian } from "../../common/distributions";
 import { PacemakerError } from "../../common/errors";
-import { readNodeScript } from "../../common/nodeScripts";
 import { pythonCommand } from "../../common/python";
 import type { Endpoint } from "../../lint/servers/uses";
 import { parseMainCf } from "../../postfix/mainCf";
@@ -52,13 +51,20 @@ export interface ReadFile {
   readonly isLinked: boolean;
   /** Whether a folder keeps other users from the file, whatever its mode is. */
   readonly isHidden: boolean;
+  /** Who has a say in the content, and so in the files that it names. */
+  readonly authors?: Authors;
 }
+
+/** Users and groups other than root, in the words of base/opening.py. */
+export type Authors = readonly string[];
 
 export type ServerFile = { readonly package?: string | null } & (
   | ReadFile
   | { readonly state: "absent" | "irregular" }
   | { readonly state: "oversized"; readonly size: number }
   | { readonly state: "unreadable"; readonly reason: string }
+  /** Another user has chosen this file, by a link or in a list, and has no right to it. */
+  | { readonly state: "refused"; readonly reason: string }
 );
 
 export interface TableAudit {
@@ -107,7 +113,8 @@ export interface UndefinedVariable {
 /** What `adopt` asks a server. The answers of `files` and `audit` have the order of the question. */
 export interface Server {
   settings(): Promise<ServerSettings>;
-  files(paths: readonly string[], limits: ReadLimits): Promise<ServerFile[]>;
+  /** @param namedBy the authors of the file that names the paths */
+  files(paths: readonly string[], limits: ReadLimits, namedBy?: Authors): Promise<ServerFile[]>;
   audit(tables: readonly ToolTable[]): Promise<TableAudit[]>;
   /** Undefined if they cannot be read. */
   surroundings(): Promise<ServerSurroundings | undefined>;
@@ -123,14 +130,13 @@ type SettingsReply =
       Readonly<Record<"main" | "master" | "defaults" | "derived" | "effective", string>>);
 
 export function serverOverSsh(host: Host): Server {
-  const survey = <Reply>(args: readonly string[], stdin?: string): Promise<Reply> =>
-    ask(host, pythonCommand("-c", readNodeScript(__dirname, "survey.py"), ...args), stdin);
   const runModule = <Reply>(name: string, ...args: string[]): Promise<Reply> =>
     ask(host, pythonCommand("-"), programOf(name, host, args));
   return {
-    settings: async () => parseSettings(host, await survey(["settings", debian.releaseFile])),
-    async files(paths, { each, total }) {
-      const files = await survey<{ content?: string }[]>(["files", String(each), String(total)], JSON.stringify(paths));
+    settings: async () => parseSettings(host, await runModule("postfix.survey", "settings", debian.releaseFile)),
+    async files(paths, limits, namedBy = []) {
+      const request = JSON.stringify({ paths, namedBy, ...limits });
+      const files = await runModule<{ content?: string }[]>("postfix.survey", "files", request);
       return files.map((file) => ({ ...file, content: Buffer.from(file.content ?? "", "base64") }) as ServerFile);
     },
     audit: (tables) => ask(host, auditTablesCommand(configFolder, tables)),

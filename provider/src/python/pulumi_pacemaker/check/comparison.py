@@ -13,6 +13,7 @@ from typing import List
 
 from pulumi_pacemaker.base.bounded import HUNG
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.opening import open_regular
 from pulumi_pacemaker.check.probe import plan_for
 from pulumi_pacemaker.intake.keys import key_files
 from pulumi_pacemaker.intake.load import BUSY
@@ -25,6 +26,7 @@ from pulumi_pacemaker.postfix.needs import named_files
 
 # The findings of a node whose configuration cannot be read.
 UNKNOWN = "unknown"
+MAX_HASHED_BYTES = 256 << 20
 
 
 def attribute_of(check: str) -> str:
@@ -52,8 +54,11 @@ def digest_of_configuration(plan: Plan) -> str:
     for name in (configuration.settings["myhostname"], socket.gethostname()):
         text = text.replace(name, "") if name else text
     for path in sorted(filter(os.path.isfile, named_files(plan.services, configuration) - keys)):
-        with contextlib.suppress(OSError), open(path, "rb") as file:
-            text += path + hashlib.sha256(file.read()).hexdigest()
+        with contextlib.suppress(OSError), open_regular(path) as opened:
+            content = hashlib.sha256()
+            for block in opened.blocks(MAX_HASHED_BYTES):
+                content.update(block)
+            text += path + content.hexdigest()
     return digest(text)
 
 

@@ -11,11 +11,13 @@ import sys
 from typing import Dict, List
 
 from pulumi_pacemaker.base.limits import scaled
+from pulumi_pacemaker.base.opening import read_regular
 from pulumi_pacemaker.postfix.configuration import Configuration, items, read_configuration
 
 # smtpd ignores these if smtpd_tls_chain_files is set.
 LEGACY_PARAMETERS = ("smtpd_tls_cert_file", "smtpd_tls_eccert_file", "smtpd_tls_dcert_file")
 PEM_BLOCK = re.compile(r"(?s)-----BEGIN ([A-Z ]+)-----.*?-----END \1-----")
+MAX_BYTES = 1 << 20
 
 
 def offers_tls(settings: Dict[str, str]) -> bool:
@@ -31,8 +33,7 @@ def own_certificates(paths: List[str]) -> List[Dict[str, str]]:
     found, is_own = [], True
     for path in paths:
         try:
-            with open(path, encoding="ascii", errors="replace") as file:
-                text = file.read()
+            text = read_regular(path, MAX_BYTES).decode("ascii", "replace").replace("\r\n", "\n")
         except OSError:
             continue
         for block in PEM_BLOCK.finditer(text):

@@ -1,14 +1,17 @@
 """Tests whether the certificates of an SMTP service can be loaded together with their keys."""
 
+import contextlib
 import re
 import ssl
 import tempfile
-from pathlib import Path
 from typing import Dict, List, Optional
 
+from pulumi_pacemaker.base.bounded import UNTESTED
+from pulumi_pacemaker.base.opening import Irregular, open_regular
 from pulumi_pacemaker.postfix.configuration import items
 
 KEY_START = rb"-----BEGIN [A-Z ]*PRIVATE KEY-----"
+MAX_BYTES = 4 << 20
 
 
 def demands_tls(settings: Dict[str, str]) -> bool:
@@ -26,12 +29,18 @@ def key_files(settings: Dict[str, str]) -> List[List[str]]:
 
 def test_keys(paths: List[str], is_chain: bool) -> Optional[str]:
     try:
-        if is_chain:
-            load_chains(b"\n".join(Path(one).read_bytes() for one in paths))
-        else:
-            load(*paths)
+        with contextlib.ExitStack() as stack:
+            files = [stack.enter_context(open_regular(one)) for one in paths]
+            if is_chain:
+                load_chains(b"\n".join(one.read(MAX_BYTES) for one in files))
+            elif any(one.status.st_size > MAX_BYTES for one in files):
+                return UNTESTED
+            else:
+                load(*(f"/proc/self/fd/{one.file.fileno()}" for one in files))
     except FileNotFoundError:
         return "missing"
+    except Irregular:
+        return "damaged"
     except ssl.SSLError as error:
         return "mismatched" if error.reason in ("KEY_VALUES_MISMATCH", "NO_CERTIFICATE_ASSIGNED") else "damaged"
     return None

@@ -9,8 +9,10 @@ from functools import partial
 from typing import List, Optional
 
 from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, Step
+from pulumi_pacemaker.base.opening import Refused
 from pulumi_pacemaker.postfix.configuration import items
 from pulumi_pacemaker.postfix.needs import sample_of
+from pulumi_pacemaker.postfix.planned import read_text
 from pulumi_pacemaker.postfix.reach import Origin, join_groups_of, lookup_error, lookup_messages
 
 # A query can also fail because our key has the wrong form for it, which says nothing against the database.
@@ -36,15 +38,23 @@ def test_file_table(table: str, origin: Origin, lists_recipients: bool) -> Optio
 
 
 def read_settings(table: str) -> str:
-    """The file of a database's settings. It is empty if main.cf has them, or if the file cannot be read."""
-    path = table.partition(":")[2]
-    with contextlib.suppress(OSError), open(path, encoding="utf-8", errors="surrogateescape") as file:
-        return file.read() if os.path.isabs(path) else ""
-    return ""
+    """The file of a database's settings. It is empty if main.cf has them, or if the file cannot be read.
+
+    Raises Refused for a file of which the mail owner must not get a copy.
+    """
+    try:
+        return read_text(table.partition(":")[2])
+    except Refused:
+        raise
+    except OSError:
+        return ""
 
 
 def hosts_of(table: str) -> List[str]:
-    found = HOSTS.search(read_settings(table))
+    try:
+        found = HOSTS.search(read_settings(table))
+    except Refused:
+        return []
     return items(found.group(2)) if found else []
 
 

@@ -8,6 +8,7 @@ from typing import Dict, Iterator, List, Optional, Set, Tuple
 
 from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, Step
 from pulumi_pacemaker.base.limits import scaled
+from pulumi_pacemaker.base.opening import NO_USERS, Users
 from pulumi_pacemaker.postfix.routing import MAX_NAMES, Routing, key_of
 
 RECIPIENT_TABLES = (
@@ -21,7 +22,7 @@ RECIPIENT_PARAMETERS = re.compile(r"always_bcc|luser_relay|\w+_notice_recipient"
 MAX_INCLUDED_FILES = 200
 
 
-def recipients_in(value: str, routing: Routing, included: Set[str]) -> Iterator[str]:
+def recipients_in(value: str, routing: Routing, included: Set[str], authors: Users = NO_USERS) -> Iterator[str]:
     """Leaves out commands, files, and results that depend on the match of a pattern."""
     for word in re.findall(r'"[^"]*"|[|/][^,]*|(?i::include:)\s*[^\s,]+|[^\s,<>]+', value):
         recipient = word.strip('"')
@@ -29,8 +30,9 @@ def recipients_in(value: str, routing: Routing, included: Set[str]) -> Iterator[
             path = recipient[len(":include:") :].strip()
             if path not in included and len(included) < MAX_INCLUDED_FILES:
                 included.add(path)
-                lines = re.sub(r"(?m)^\s*#.*", "", routing.text(path)).replace("\n", ",")
-                yield from recipients_in(lines, routing, included)
+                text = routing.read(path, authors)
+                lines = re.sub(r"(?m)^\s*#.*", "", text.content).replace("\n", ",")
+                yield from recipients_in(lines, routing, included, text.authors)
         elif re.match(r"\\?\w[^\s$]*$", recipient):
             yield recipient.lower()
 
@@ -86,8 +88,9 @@ def named_recipients(routing: Routing) -> Iterator[Tuple[str, str]]:
     """Yields each recipient with the parameter that names it."""
     included: Set[str] = set()
     for name in RECIPIENT_TABLES:
-        for value in {value for _, value in routing.entries_of(name)}:
-            yield from ((one, name) for one in recipients_in(value, routing, included))
+        for table in routing.tables_in(" ".join(routing.values(name))):
+            for value in {value for _, value in table.entries}:
+                yield from ((one, name) for one in recipients_in(value, routing, included, table.authors))
     for name in filter(RECIPIENT_PARAMETERS.fullmatch, routing.settings):
         yield from ((one, name) for one in recipients_in(routing.settings[name], routing, included))
     # The keys of the aliases are among these, and `account_of` leaves them out.

@@ -5,10 +5,11 @@ import hashlib
 import os
 import re
 import subprocess
-from typing import Dict, Iterator, List, NamedTuple, Optional, Sequence, Tuple
+from typing import Dict, Iterator, List, NamedTuple, Optional, Sequence, Set, Tuple
 
 from pulumi_pacemaker.base.limits import scaled
-from pulumi_pacemaker.postfix.planned import logical_lines, read_text
+from pulumi_pacemaker.base.opening import NO_USERS, Opened, Refused, Users, describe_users, open_regular, path_for_tools
+from pulumi_pacemaker.postfix.planned import logical_lines
 
 BUILT = {"btree": ".db", "cdb": ".cdb", "hash": ".db", "lmdb": ".lmdb"}
 UNORDERED = (*BUILT, "dbm", "sdbm", "texthash")
@@ -26,6 +27,9 @@ CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE---
 
 # A larger table is compared by the bytes of its source, so that a check stays cheap.
 MAX_PARSED_BYTES = 4 << 20
+# Of the files that other users control, no more than this is read in all.
+MAX_FOREIGN_FILES = 2000
+MAX_FOREIGN_BYTES = 128 << 20
 
 Digests = Dict[str, List[str]]
 
@@ -34,6 +38,11 @@ class Use(NamedTuple):
     path: str
     # A table type, or one of the kinds above.
     kind: str
+
+
+class Text(NamedTuple):
+    content: str
+    authors: Users = NO_USERS
 
 
 def uses_in(text: str, plain_kind: Optional[str]) -> Iterator[Use]:
@@ -64,11 +73,10 @@ def sha256(text: str) -> str:
     return hashlib.sha256(text.encode("utf-8", "surrogateescape")).hexdigest()
 
 
-def sha256_of_file(path: str) -> str:
+def sha256_of_file(opened: Opened) -> str:
     digest = hashlib.sha256()
-    with open(path, "rb") as file:
-        for block in iter(lambda: file.read(1 << 20), b""):
-            digest.update(block)
+    for block in opened.blocks(opened.status.st_size):
+        digest.update(block)
     return digest.hexdigest()
 
 
@@ -78,6 +86,9 @@ def is_missing(path: str) -> bool:
         os.stat(path)
     except OSError as error:
         return isinstance(error, (FileNotFoundError, NotADirectoryError))
+    except ValueError:
+        # A list may name a path with a null byte.
+        return True
     return False
 
 
@@ -91,44 +102,85 @@ class Digester:
         self.declared = declared
         self.tools_folder = tools_folder
         # The entries of the built tables that were listed, by path.
-        self.built: Dict[str, List[str]] = {}
+        self.built: Dict[str, Text] = {}
         self.unbuilt = unbuilt
+        # Why a file was not read, or the files that it names, by path.
+        self.omissions: Dict[str, str] = {}
+        self.foreign_bytes = 0
 
     def digest_all(self, uses: Sequence[Use]) -> Dict[str, Optional[Digests]]:
         """Returns a SetupFile (postfix/sync.ts) for each of the files, and for those that they name."""
         found: Dict[str, Optional[Digests]] = {}
-        pending = list(uses)
-        while pending:
-            use = pending.pop(0)
-            if use.path not in found:
-                found[use.path], text = self.digest(use)
-                pending += nested_uses(text, use.kind)
+        # What only root has named comes first, so that another user's list cannot change how it is read.
+        own = [(use, NO_USERS) for use in uses]
+        foreign: List[Tuple[Use, Users]] = []
+        queued: Set[Tuple[Use, Users]] = set()
+        unread: Set[str] = set()
+        while own or foreign:
+            use, named_by = (own or foreign).pop(0)
+            # A file that one user may not read can be in the list of another one, who may.
+            if use.path in found and use.path not in unread:
+                continue
+            self.omissions.pop(use.path, None)
+            found[use.path], text = self.digest(use, named_by)
+            unread.discard(use.path)
+            if use.path in self.omissions and not text.content:
+                unread.add(use.path)
+            nested = [(one, text.authors) for one in dict.fromkeys(nested_uses(text.content, use.kind))]
+            nested = [one for one in nested if one not in queued]
+            if not text.authors:
+                own += nested
+            elif len(queued) + len(nested) > MAX_FOREIGN_FILES:
+                self.omissions[use.path] = f"{describe_users(text.authors)} controls it, and it names too many files"
+            else:
+                queued.update(nested)
+                foreign += nested
         return found
 
-    def digest(self, use: Use) -> Tuple[Optional[Digests], str]:
+    def digest(self, use: Use, named_by: Users = NO_USERS) -> Tuple[Optional[Digests], Text]:
         """Also returns the text of the file, which is empty if it was not read."""
         path, kind = use
         if path in self.declared:
-            return {"source": ["declared"]}, self.declared[path]
+            return {"source": ["declared"]}, Text(self.declared[path])
         # Postfix 3.11 may open a table under another type than the one that is named.
         endings = BUILT.values() if kind in BUILT and use not in self.unbuilt else [""]
         if all(is_missing(path + ending) for ending in endings):
-            return None, ""
+            return None, Text("")
         digests: Digests = {}
-        text = ""
-        with contextlib.suppress(OSError):
-            if os.path.isfile(path) and os.path.getsize(path) > MAX_PARSED_BYTES:
-                digests["source"] = [sha256_of_file(path)]
-            elif os.path.isfile(path):
-                text = read_text(path)
-                digests["source"] = [sha256(text)] if kind == BYTES else self.of_entries(self.entries(text, kind), kind)
+        text = Text("")
+        with self.noting_refusal(path), open_regular(path, named_by) as opened:
+            self.count(opened)
+            if opened.status.st_size > MAX_PARSED_BYTES:
+                digests["source"] = [sha256_of_file(opened)]
+            else:
+                content = opened.read(MAX_PARSED_BYTES).decode("utf-8", "surrogateescape")
+                text = Text(content, opened.authors)
+                digests["source"] = (
+                    [sha256(content)] if kind == BYTES else self.of_entries(self.entries(content, kind), kind)
+                )
         if kind == BYTES:
-            digests["certificates"] = CERTIFICATE.findall(text)[:1]
-        entries = self.built_entries(use)
-        if entries is not None:
-            self.built[path] = entries
-            digests["built"] = self.of_entries(entries, kind)
+            digests["certificates"] = CERTIFICATE.findall(text.content)[:1]
+        built = self.built_entries(use, named_by)
+        if built is not None:
+            self.built[path] = built
+            digests["built"] = self.of_entries(built.content.split("\n"), kind)
         return digests, text
+
+    @contextlib.contextmanager
+    def noting_refusal(self, path: str) -> Iterator[None]:
+        """A file that cannot be read has no digest."""
+        with contextlib.suppress(OSError):
+            try:
+                yield
+            except Refused as refusal:
+                self.omissions[path] = str(refusal)
+
+    def count(self, opened: Opened) -> None:
+        if opened.authors:
+            if self.foreign_bytes + opened.status.st_size > MAX_FOREIGN_BYTES:
+                limit = f"only {MAX_FOREIGN_BYTES >> 20} MiB of such files are read"
+                raise Refused(f"{describe_users(opened.authors)} controls it, and {limit}")
+            self.foreign_bytes += opened.status.st_size
 
     @staticmethod
     def entries(text: str, kind: str) -> List[str]:
@@ -136,19 +188,23 @@ class Digester:
             return re.findall(r"[^\s,]+", re.sub(r"(?m)^\s*#.*", "", text))
         return logical_lines(text)
 
-    def built_entries(self, use: Use) -> Optional[List[str]]:
+    def built_entries(self, use: Use, named_by: Users) -> Optional[Text]:
         """Postfix answers from the built table, which may be older than its source, or have none."""
         if use.kind not in BUILT:
             return None
-        try:
-            if os.path.getsize(use.path + BUILT[use.kind]) > MAX_PARSED_BYTES:
-                return None
-            argv = ["/usr/sbin/postmap", "-c", self.tools_folder, "-s", f"{use.kind}:{use.path}"]
+        ending = BUILT[use.kind]
+        with contextlib.suppress(subprocess.SubprocessError), self.noting_refusal(use.path):
+            with open_regular(use.path + ending, named_by) as opened:
+                if opened.status.st_size > MAX_PARSED_BYTES:
+                    return None
+                self.count(opened)
+                table = path_for_tools(opened, self.tools_folder, ending)[: -len(ending)]
+            argv = ["/usr/sbin/postmap", "-c", self.tools_folder, "-s", f"{use.kind}:{table}"]
             output = subprocess.check_output(argv, stderr=subprocess.DEVNULL, timeout=scaled(10))
-        except (OSError, subprocess.SubprocessError):
-            return None
-        # postalias adds the time and the host name, for NIS.
-        return [line for line in output.decode("utf-8", "surrogateescape").split("\n") if not line.startswith("YP_")]
+            lines = output.decode("utf-8", "surrogateescape").split("\n")
+            # postalias adds the time and the host name, for NIS.
+            return Text("\n".join(line for line in lines if not line.startswith("YP_")), opened.authors)
+        return None
 
     def of_entries(self, entries: List[str], kind: str) -> List[str]:
         """Returns the digest of the entries as they are, and the one without the node's own name."""

@@ -5,45 +5,56 @@ The argument is a JSON list of paths. No text of a job is printed, because it ma
 
 import contextlib
 import glob
+import itertools
 import json
 import os
 import re
 import sys
-from typing import Dict, Iterator, List
+from typing import Dict, Iterator, List, NamedTuple
 
-from pulumi_pacemaker.postfix.planned import read_text
+from pulumi_pacemaker.base.opening import NO_USERS, Users, open_regular
 
 CRON = ["/etc/crontab", "/etc/anacrontab", "/etc/cron.*/*", "/var/spool/cron/*", "/var/spool/cron/crontabs/*"]
 UNITS = "/etc/systemd/system"
 MAX_BYTES = 256 << 10
 # A job runs a script, which may run another one.
 SCRIPT_DEPTH = 2
+# The most scripts that are followed from a file that another user controls.
+MAX_SCRIPTS = 30
 
 
-def read_commands(path: str) -> str:
+class Commands(NamedTuple):
+    text: str
+    authors: Users
+
+
+def read_commands(path: str, named_by: Users = NO_USERS) -> Commands:
     """The text without its comments. It is empty for anything but a small file."""
-    with contextlib.suppress(OSError, ValueError):
-        if os.path.isfile(path) and os.path.getsize(path) <= MAX_BYTES:
-            return re.sub(r"(?m)^\s*#(?!!).*", "", read_text(path).replace("\\\n", " "))
-    return ""
+    with contextlib.suppress(OSError, ValueError), open_regular(path, named_by) as opened:
+        if opened.status.st_size <= MAX_BYTES:
+            text = opened.read(MAX_BYTES).decode("utf-8", "surrogateescape")
+            return Commands(re.sub(r"(?m)^\s*#(?!!).*", "", text.replace("\\\n", " ")), opened.authors)
+    return Commands("", NO_USERS)
 
 
 def job_files() -> Iterator[str]:
     for pattern in CRON:
         yield from sorted(glob.glob(pattern))
     for timer in sorted(glob.glob(f"{UNITS}/*.timer")):
-        unit = re.search(r"(?m)^Unit=(\S+)", read_commands(timer))
+        unit = re.search(r"(?m)^Unit=(\S+)", read_commands(timer).text)
         yield f"{UNITS}/{unit.group(1)}" if unit else re.sub(r"timer$", "service", timer)
 
 
-def with_scripts(text: str, depth: int = SCRIPT_DEPTH) -> str:
+def with_scripts(commands: Commands, depth: int = SCRIPT_DEPTH) -> str:
     """Appends the scripts that the text runs. Those of packages maintain no table of the user's."""
+    text, authors = commands
     if depth == 0:
         return text
     words = set(re.findall(r"[\w./+-]+", text))
     paths = {os.path.join(folder, word) for word in words for folder in ("/usr/local/bin", "/usr/local/sbin")}
     own = [path for path in sorted(paths) if not re.match(r"/(usr/(?!local/)|s?bin/|proc/|sys/)", path)]
-    scripts = [script for script in map(read_commands, own) if script.startswith("#!")]
+    files = (read_commands(path, authors) for path in own)
+    scripts = itertools.islice((one for one in files if one.text.startswith("#!")), MAX_SCRIPTS if authors else None)
     return "\n".join([text, *(with_scripts(script, depth - 1) for script in scripts)])
 
 

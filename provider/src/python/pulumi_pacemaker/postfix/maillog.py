@@ -14,6 +14,7 @@ import time
 from typing import Dict, List, NamedTuple, Optional
 
 from pulumi_pacemaker.base.limits import scaled
+from pulumi_pacemaker.base.opening import open_regular
 
 MOST_LINES = 20000
 BYTES_PER_LINE = 200
@@ -49,14 +50,16 @@ def from_journal(facility: int, owner: str, since: float, most: int) -> List[Lin
 
 def from_file(path: str, since: float, most: int) -> List[Line]:
     try:
-        with open(path, "rb") as file:
-            if file.seek(max(0, os.fstat(file.fileno()).st_size - BYTES_PER_LINE * most)) > 0:
-                # The rest of this line may be a client's text.
-                file.readline()
-            # Postfix keeps a client from ending a line with this character, but not with those of Unicode.
-            texts = file.read().decode("utf-8", "replace").split("\n")
+        with open_regular(path) as opened:
+            start = opened.file.seek(max(0, opened.status.st_size - BYTES_PER_LINE * most))
+            content = opened.read(BYTES_PER_LINE * most)
     except OSError:
         return []
+    # Postfix keeps a client from ending a line with this character, but not with those of Unicode.
+    texts = content.decode("utf-8", "replace").split("\n")
+    if start > 0:
+        # The rest of this line may be a client's text.
+        del texts[0]
     lines = []
     for text in reversed(texts):
         moment = time_of(text)

@@ -1,10 +1,10 @@
 """What a configuration needs in order to accept a remote client's message at an address."""
 
-import itertools
 import re
 import socket
 from typing import Iterator, List, Set
 
+from pulumi_pacemaker.base.opening import open_regular
 from pulumi_pacemaker.postfix.configuration import Configuration, Service, items, port_number, speaks_smtp, with_helpers
 from pulumi_pacemaker.postfix.servers import Server, milters_in, restrictions, servers_of
 
@@ -27,6 +27,7 @@ FILE_TABLE = r"\b(?:hash|btree|lmdb|cdb|dbm|sdbm|regexp|pcre|cidr|texthash):/[^\
 
 # How much of a table's source is read for examples of its keys and values.
 SAMPLE_LINES = 1000
+SAMPLE_BYTES = 256 << 10
 
 
 def packed(address: str) -> bytes:
@@ -91,10 +92,12 @@ def receipt_values(service: Service) -> List[str]:
 def sample_of(path: str) -> List[str]:
     """The first entries of a list or of a table's source. A file that cannot be read has none."""
     try:
-        with open(path, encoding="utf-8", errors="replace") as file:
-            lines = [line.strip() for line in itertools.islice(file, SAMPLE_LINES)]
+        with open_regular(path) as opened:
+            content = opened.read(SAMPLE_BYTES)
     except OSError:
         return []
+    whole = content.rpartition(b"\n")[0] if opened.status.st_size > SAMPLE_BYTES else content
+    lines = [line.decode("utf-8", "replace").strip() for line in whole.splitlines()[:SAMPLE_LINES]]
     return [line for line in lines if line and not line.startswith("#")]
 
 

@@ -4,6 +4,11 @@ import os
 import re
 from typing import Dict, List, Optional
 
+from pulumi_pacemaker.base.opening import read_regular
+
+# No file with settings is larger.
+MAX_TEXT_BYTES = 16 << 20
+
 
 def logical_lines(text: str) -> List[str]:
     """Joins continuation lines, and drops comments and blank lines."""
@@ -19,8 +24,7 @@ def logical_lines(text: str) -> List[str]:
 
 
 def read_text(path: str) -> str:
-    with open(path, "rb") as file:
-        return file.read().decode("utf-8", "surrogateescape")
+    return read_regular(path, MAX_TEXT_BYTES).decode("utf-8", "surrogateescape")
 
 
 def write_lines(path: str, lines: List[str]) -> None:

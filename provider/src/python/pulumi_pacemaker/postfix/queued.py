@@ -7,12 +7,12 @@ import re
 import stat
 from typing import Iterator, List, NamedTuple
 
+from pulumi_pacemaker.base.opening import open_regular
+
 # A message passes through these queues in this order, unless it is deferred or on hold.
 FLOWING = ("maildrop", "incoming", "active")
 # A longer queue is sampled.
 MOST_FILES = 20000
-# A Python that was built for an old C library lacks this name.
-O_PATH = getattr(os, "O_PATH", 0o10000000)
 
 
 class Message(NamedTuple):
@@ -46,13 +46,9 @@ def read_start(path: str) -> bytes:
 
     Returns nothing for anything else, and if Postfix has moved or removed the file meanwhile.
     """
-    with contextlib.suppress(OSError), contextlib.ExitStack() as stack:
-        # O_PATH only locates the file, so it neither waits for a FIFO nor opens a device.
-        descriptor = os.open(path, O_PATH | os.O_NOFOLLOW)
-        stack.callback(os.close, descriptor)
-        located = f"/proc/self/fd/{descriptor}"
-        if stat.S_ISREG(os.fstat(descriptor).st_mode) and os.readlink(located) == path:
-            return stack.enter_context(open(located, "rb")).read(65536)
+    with contextlib.suppress(OSError), open_regular(path) as opened:
+        if opened.real_path == path:
+            return opened.read(65536)
     return b""
 
 

@@ -1,13 +1,13 @@
 """Reads where a configuration sends mail, from its parameters, its services and the entries of its tables."""
 
-import contextlib
 import hashlib
 import os
 import re
-from typing import Dict, Iterator, List, Sequence, Tuple
+from typing import Dict, Iterator, List, NamedTuple, Sequence, Tuple
 
+from pulumi_pacemaker.base.opening import NO_USERS, Irregular, Users, open_regular
 from pulumi_pacemaker.postfix.configuration import items
-from pulumi_pacemaker.postfix.digests import MAX_PARSED_BYTES, ORDERED, UNORDERED
+from pulumi_pacemaker.postfix.digests import MAX_FOREIGN_BYTES, MAX_PARSED_BYTES, ORDERED, UNORDERED, Text
 from pulumi_pacemaker.postfix.planned import logical_lines
 
 Settings = Dict[str, str]
@@ -20,21 +20,29 @@ PATTERN_ENTRY = re.compile(r"!?([^\w\s])(?:\\.|(?!\1)[^\\])*\1\S*\s+(.*)")
 MAX_NAMES = 10000
 
 
+class Table(NamedTuple):
+    entries: List[Entry]
+    authors: Users
+
+
 def key_of(name: str) -> str:
     """Stands for a name from a table, which must not leave the node."""
     return hashlib.sha256(name.encode("utf-8", "surrogateescape")).hexdigest()[:16]
 
 
+def read_lines(path: str, named_by: Users = NO_USERS) -> Text:
+    """Returns the whole lines within the limit. What is missing, or is not a regular file, has none."""
+    try:
+        with open_regular(path, named_by) as opened:
+            content = opened.read(MAX_PARSED_BYTES)
+    except (FileNotFoundError, NotADirectoryError, Irregular):
+        return Text("")
+    whole = content.rpartition(b"\n")[0] if opened.status.st_size > MAX_PARSED_BYTES else content
+    return Text(whole.decode("utf-8", "surrogateescape"), opened.authors)
+
+
 def read_start(path: str) -> str:
-    """Returns the whole lines within the limit. What is not a regular file has none, because it might block."""
-    if not os.path.isfile(path):
-        # This raises an error if the login may not search the folder.
-        with contextlib.suppress(FileNotFoundError, NotADirectoryError):
-            os.stat(path)
-        return ""
-    with open(path, "rb") as file:
-        content = file.read(MAX_PARSED_BYTES)
-        return (content.rpartition(b"\n")[0] if file.read(1) else content).decode("utf-8", "surrogateescape")
+    return read_lines(path).content
 
 
 def entry_in(line: str, table_type: str) -> Entry:
@@ -48,13 +56,14 @@ def entry_in(line: str, table_type: str) -> Entry:
 
 class Routing:
     def __init__(
-        self, settings: Settings, master: Sequence[str], declared: Dict[str, str], built: Dict[str, List[str]]
+        self, settings: Settings, master: Sequence[str], declared: Dict[str, str], built: Dict[str, Text]
     ) -> None:
         """`settings` has all parameters, expanded. `built` has the entries of the built tables that were listed."""
         self.settings = settings
         self.declared = declared
         self.built = built
-        self.tables: Dict[Tuple[str, str], List[Entry]] = {}
+        self.tables: Dict[Tuple[str, str, Users], List[Table]] = {}
+        self.foreign_bytes = 0
         # The name, the program and the settings of each service.
         self.services = [
             (words[0], words[7], {**settings, **self.options_in(" ".join(words[8:]))})
@@ -78,45 +87,60 @@ class Routing:
         scopes = [self.settings, *(settings for _, _, settings in self.services)]
         return sorted({scope.get(name, "") for scope in scopes} - {""})
 
-    def text(self, path: str) -> str:
-        """A file that cannot be read is empty."""
+    def read(self, path: str, named_by: Users = NO_USERS) -> Text:
+        """A file that cannot be read is empty. So are those that other users name, once they have used up the limit."""
+        if path in self.declared:
+            return Text(self.declared[path])
+        if named_by and self.foreign_bytes > MAX_FOREIGN_BYTES:
+            return Text("")
         try:
-            return self.declared[path] if path in self.declared else read_start(path)
+            text = read_lines(path, named_by)
         except OSError:
-            return ""
+            return Text("")
+        self.foreign_bytes += len(text.content) if named_by else 0
+        return text
 
-    def entries(self, tables: str) -> List[Entry]:
-        """The entries of the tables in a value. Those of a database or of a server cannot be listed."""
-        found: List[Entry] = []
-        for table in TABLE.findall(tables):
-            if table not in self.tables:
-                self.tables[table] = [one for one in self.read_table(*table) if one != ("", "")]
-            found += self.tables[table]
-        return found
+    def text(self, path: str) -> str:
+        return self.read(path).content
+
+    def tables_in(self, value: str, named_by: Users = NO_USERS) -> Iterator[Table]:
+        """Those of a database or of a server cannot be listed."""
+        for table_type, name in TABLE.findall(value):
+            key = (table_type, name, named_by)
+            if key not in self.tables:
+                self.tables[key] = list(self.read_table(*key))
+            yield from self.tables[key]
+
+    def entries(self, tables: str, named_by: Users = NO_USERS) -> List[Entry]:
+        """The entries of the tables in a value."""
+        return [one for table in self.tables_in(tables, named_by) for one in table.entries if one != ("", "")]
 
     def entries_of(self, name: str) -> List[Entry]:
         return self.entries(" ".join(self.values(name)))
 
-    def read_table(self, table_type: str, name: str) -> Iterator[Entry]:
+    def read_table(self, table_type: str, name: str, named_by: Users) -> Iterator[Table]:
         if table_type == "static":
-            yield "", name.strip("{} ")
+            yield Table([("", name.strip("{} "))], named_by)
         elif name.startswith("{") and table_type in ("inline", *ORDERED):
-            for braced, plain in re.findall(r"\{([^{}]*)\}|([^\s,{}]+)", name[1:-1]):
-                line = (braced or plain).strip()
-                yield entry_in(line.replace("=", " ", 1) if table_type == "inline" else line, table_type)
+            lines = [(braced or plain).strip() for braced, plain in re.findall(r"\{([^{}]*)\}|([^\s,{}]+)", name[1:-1])]
+            lines = [line.replace("=", " ", 1) if table_type == "inline" else line for line in lines]
+            yield Table([entry_in(line, table_type) for line in lines], named_by)
         elif name.startswith("{"):
-            yield from self.entries(name)
+            yield from self.tables_in(name, named_by)
         elif table_type in (*UNORDERED, *ORDERED):
             path = os.path.normpath(name)
-            for line in self.built[path] if path in self.built else logical_lines(self.text(path)):
-                yield entry_in(line, table_type)
+            # The built table may have been listed for another user than the one who names it here.
+            is_listed = path in self.built and named_by <= self.built[path].authors
+            text = self.built[path] if is_listed else self.read(path, named_by)
+            lines = text.content.split("\n") if is_listed else logical_lines(text.content)
+            yield Table([entry_in(line, table_type) for line in lines], text.authors)
 
     def domains(self, name: str) -> List[str]:
         """The domains that a list names, directly, in files, or as the keys of tables."""
-        words = items(self.settings.get(name, ""))
-        words += [one for path in words if path.startswith("/") for one in self.list_in(path)]
-        keys = [key for key, _ in self.entries(" ".join(words))]
+        value = self.settings.get(name, "")
+        lists = [(items(value), NO_USERS)]
+        for text in (self.read(path) for path in items(value) if path.startswith("/")):
+            lists.append((items(" ".join(logical_lines(text.content))), text.authors))
+        words = [one for listed, _ in lists for one in listed]
+        keys = [key for listed, authors in lists for key, _ in self.entries(" ".join(listed), authors)]
         return [one.lower() for one in words + keys if re.fullmatch(r"\w[\w.-]*", one)]
-
-    def list_in(self, path: str) -> List[str]:
-        return items(" ".join(logical_lines(self.text(path))))

@@ -107,6 +107,7 @@ def read_setup(request: Dict[str, Any], scratch: str) -> Dict[str, object]:
         "indirect": read_indirect(effective, declared),
         "master": master,
         "files": files,
+        "omissions": digester.omissions,
         "surroundings": find_surroundings(Routing(effective, list(master.values()), declared, digester.built), names),
         "needs": find_needs(settings, master, postconf(scratch, "-m"), declared),
         "hasSnakeoil": not is_missing(distributions()["debian"]["placeholder"]["certificate"]),

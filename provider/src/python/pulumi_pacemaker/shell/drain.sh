@@ -9,17 +9,29 @@ locate() {
   cd "$queue" || exit
 }
 
-# Postfix sets the owner's execute bit when it has received all of a message.
-listMessages() { find incoming maildrop active deferred hold -type f -perm -100 -printf 'id %f\n' 2>/dev/null || :; }
+# Postfix sets the owner's execute bit when it has received all of a message. It ignores a file with another name.
+listMessages() {
+  find incoming maildrop active deferred hold -type f -perm -100 ! -name '*[!0-9A-Za-z_]*' -printf 'id %f\n' 2>/dev/null || :
+}
 
-# Prints the log of the drain's Postfix, without time stamps.
+# The queue's owner can replace any name in it, so a command that opens files there gets only that user's rights. The
+# folders have root's group, so the command gets that of nobody.
+asQueueOwner() {
+  owner=$(stat -Lc %u deferred 2>/dev/null || id -u)
+  [ "$owner" = "$(id -u)" ] || set -- setpriv --reuid="$owner" --regid=65534 --clear-groups "$@"
+  timeout "$START_SECONDS" "$@"
+}
+
+# Prints the log of the drain's Postfix, without time stamps. drain.ts defines printFrom.
 readLog() {
-  if [ -f "$logFile" ]; then tail -c "+$((OFFSET + 1))" "$logFile" | sed 's/^[^]]*]: //'
+  if [ -f "$logFile" ]; then printFrom "$logFile" "$OFFSET" | sed 's/^[^]]*]: //'
   else journalctl --quiet --unit="$MASTER" --since="@$SINCE" --output=cat 2>/dev/null; fi
 }
 
 prepare() {
   locate
+  # If this fails, the queue would seem to be empty below.
+  asQueueOwner true
   findUnits "$@"
   copyConfiguration
   buildMissingAliases
@@ -37,14 +49,14 @@ findHandicaps() {
   missingSourceAddresses | sed 's/^/address /'
   # A relay that has refused mail, and not because of its recipient, would also refuse the notice to the sender.
   relay=$(declared -hx relayhost)
-  if [ -n "$relay" ] && grep -rhs '^diag_text=5' defer | grep -qvE '^diag_text=5...5\.(1\.[0-6]|2\.)'; then
+  if [ -n "$relay" ] && asQueueOwner grep -rhs '^diag_text=5' defer | grep -qvE '^diag_text=5...5\.(1\.[0-6]|2\.)'; then
     printf 'relay %s\n' "$relay"
   fi
 }
 
 # Even the longest lifetime would not keep a message of 100 days. Its first record of the type T has its time of arrival.
 refuseAncientMail() {
-  oldest=$(find incoming active deferred -type f -perm -100 -exec grep -D skip -aoHm1 'T.[0-9]\{10\} [0-9]' {} + 2>/dev/null |
+  oldest=$(asQueueOwner find incoming active deferred -type f -perm -100 -exec grep -D skip -aoHm1 'T.[0-9]\{10\} [0-9]' {} + 2>/dev/null |
     awk -F: '!seen[$1]++ { print substr($0, length($0) - 11, 10) }' | sort -n | head -n 1)
   [ -z "$oldest" ] || [ $(($(date +%s) - oldest + LIMIT_SECONDS)) -lt $((99 * 86400)) ] || refuse ancient "$queue"
 }

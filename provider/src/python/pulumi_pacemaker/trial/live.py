@@ -14,6 +14,7 @@ from typing import Dict, List, NamedTuple, Optional
 
 from pulumi_pacemaker.base.findings import Finding, is_complaint, print_findings
 from pulumi_pacemaker.base.limits import scaled
+from pulumi_pacemaker.base.opening import open_regular
 from pulumi_pacemaker.postfix.configuration import (
     Configuration,
     Service,
@@ -30,6 +31,7 @@ from pulumi_pacemaker.postfix.reach import Origin, Outcome, reach_all
 from pulumi_pacemaker.postfix.servers import sasl_servers
 from pulumi_pacemaker.postfix.session import Address, Fault, Session
 
+MOST_LOG_BYTES = 1000000
 MOST_LOG_LINES = 8
 
 
@@ -83,9 +85,9 @@ def complaints_since(since: float, path: str, offset: int) -> List[str]:
     """The last problems in Postfix's own log file, or else in the journal."""
     try:
         if os.path.isfile(path):
-            with open(path, "rb") as file:
-                file.seek(max(offset, log_size(path) - 1000000))
-                log = file.read()
+            with open_regular(path) as opened:
+                opened.file.seek(max(offset, opened.status.st_size - MOST_LOG_BYTES))
+                log = opened.read(MOST_LOG_BYTES)
         else:
             query = ["journalctl", "-q", f"--since=@{since:.6f}", "--priority=warning", "-n200", "SYSLOG_FACILITY=2"]
             log = subprocess.run(query, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, timeout=scaled(10)).stdout

@@ -4,12 +4,13 @@ import contextlib
 import ctypes
 import os
 import re
-import shutil
 import signal
 import stat
 import subprocess
 import tempfile
 from typing import Dict, Iterator, Optional
+
+from pulumi_pacemaker.base.opening import Refused, open_regular
 
 CLONE_NEWNS, CLONE_NEWPID, CLONE_NEWNET = 0x20000, 0x20000000, 0x40000000
 MS_RDONLY, MS_REMOUNT, MS_BIND, MS_REC, MS_PRIVATE = 0x1, 0x20, 0x1000, 0x4000, 0x40000
@@ -96,20 +97,37 @@ def make_mount_point(path: str, source: str) -> None:
 
 
 def copy_permissions(source: str, target: str) -> None:
-    found = os.stat(source)
+    set_permissions(os.stat(source), target)
+
+
+def set_permissions(found: os.stat_result, target: str) -> None:
     os.chown(target, found.st_uid, found.st_gid)
     os.chmod(target, stat.S_IMODE(found.st_mode))
 
 
+def copy_file(source: str, target: str) -> os.stat_result:
+    """Returns the status of the file that was copied."""
+    try:
+        with open_regular(source) as opened:
+            opened.copy_to(target)
+    except Refused as refusal:
+        raise Refused(f"{source} was not read, because {refusal}") from None
+    return opened.status
+
+
 def copy_with_parents(source: str, target: str) -> None:
-    """Copies a file, or a folder without its content, and the parents that are missing, with their permissions."""
-    if not os.path.isdir(os.path.dirname(target)):
-        copy_with_parents(os.path.dirname(source), os.path.dirname(target))
-    if os.path.isdir(source):
+    """Copies a file, and the folders above it that are missing, with their permissions."""
+    copy_folders(os.path.dirname(source), os.path.dirname(target))
+    found = copy_file(source, target)
+    set_permissions(found, target)
+    os.utime(target, ns=(found.st_atime_ns, found.st_mtime_ns))
+
+
+def copy_folders(source: str, target: str) -> None:
+    if not os.path.isdir(target):
+        copy_folders(os.path.dirname(source), os.path.dirname(target))
         os.mkdir(target)
-    else:
-        shutil.copy2(source, target)
-    copy_permissions(source, target)
+        copy_permissions(source, target)
 
 
 @contextlib.contextmanager

@@ -17,6 +17,7 @@ from typing import List, NamedTuple, Optional
 
 from pulumi_pacemaker.base.findings import Finding, is_complaint, print_findings
 from pulumi_pacemaker.base.limits import ADVICE, scaled
+from pulumi_pacemaker.base.opening import open_regular
 from pulumi_pacemaker.postfix.configuration import (
     Configuration,
     Service,
@@ -33,7 +34,7 @@ from pulumi_pacemaker.trial import sandbox
 from pulumi_pacemaker.trial.dependencies import BYPASSES, dependencies_in
 from pulumi_pacemaker.trial.jail import judge_jails, services_in_empty_jail
 from pulumi_pacemaker.trial.throwaway import ThrowawayPostfix, is_fatal
-from pulumi_pacemaker.trial.transports import judge_transports, missing_transports
+from pulumi_pacemaker.trial.transports import MAX_TABLE_BYTES, judge_transports, missing_transports
 from pulumi_pacemaker.trial.verdict import Expectation, judge_servers
 
 # The wait for servers comes before this. node.py ends the whole command after 130 s, which it also scales.
@@ -128,10 +129,10 @@ def try_services(postfix: ThrowawayPostfix, stranger: str, needed: List[Server])
     return None
 
 
-def is_mentioned(server: Server, paths: List[str]) -> bool:
-    for path in filter(os.path.isfile, paths):
-        with open(path, "rb") as file:
-            if os.fsencode(server.endpoint) in file.read():
+def is_mentioned(server: Server, root: str, paths: List[str]) -> bool:
+    for path in paths:
+        with contextlib.suppress(OSError), open_regular(path, root=root or "/") as opened:
+            if os.fsencode(server.endpoint) in opened.read(MAX_TABLE_BYTES):
                 return True
     return False
 
@@ -142,8 +143,7 @@ def judge(change: Change, servers: List[Server], origin: Origin, seconds: int, o
     def is_added(server: Server) -> bool:
         if server in change.servers:
             return is_new(server, change.old_servers)
-        old, new = ([root + path for path in change.paths] for root in (old_root, change.root))
-        return is_mentioned(server, new) and not is_mentioned(server, old)
+        return is_mentioned(server, change.root, change.paths) and not is_mentioned(server, old_root, change.paths)
 
     return judge_servers(servers, is_added, change.configuration, origin, change.expectation._replace(seconds=seconds))
 

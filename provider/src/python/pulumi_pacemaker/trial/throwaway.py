@@ -9,6 +9,7 @@ import select
 import shutil
 import signal
 import socket
+import stat
 import subprocess
 import threading
 import time
@@ -26,7 +27,7 @@ from pulumi_pacemaker.postfix.configuration import (
 )
 from pulumi_pacemaker.postfix.digests import BUILT
 from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Address
-from pulumi_pacemaker.trial.sandbox import copy_permissions, copy_with_parents, replace_paths
+from pulumi_pacemaker.trial.sandbox import copy_file, copy_permissions, copy_with_parents, replace_paths
 
 # The daemons that take mail in. Nothing that delivers mail or runs a command is among them.
 PROGRAMS = "anvil cleanup dnsblog pickup postscreen proxymap qmgr smtpd tlsmgr tlsproxy trivial-rewrite verify".split()
@@ -98,7 +99,9 @@ class ThrowawayPostfix:
         """Builds the tables that the node's start of Postfix would build. Returns each copy by its real path."""
         copies = {}
         for index, (path, kind) in enumerate(built_at_start(self.folder, self.settings["alias_database"])):
-            source = shutil.copy(root + path if os.path.isfile(root + path) else path, f"{self.scratch}/aliases{index}")
+            source = f"{self.scratch}/aliases{index}"
+            found = copy_file(root + path if os.path.isfile(root + path) else path, source)
+            os.chmod(source, stat.S_IMODE(found.st_mode) & 0o666)
             argv = ["/usr/sbin/postalias", "-c", self.scratch, f"{kind}:{source}"]
             # If this fails, the trial reports the missing table.
             if subprocess.call(argv, stderr=subprocess.DEVNULL) == 0:

@@ -1,10 +1,12 @@
 """Finds the transports that a configuration names and master.cf lacks. Postfix defers all mail for such a transport."""
 
+import contextlib
 import os
 import re
 from typing import Iterator, List, Set, Tuple
 
 from pulumi_pacemaker.base.findings import OWN_WORDS, Finding
+from pulumi_pacemaker.base.opening import read_regular
 from pulumi_pacemaker.postfix.configuration import Configuration, items
 
 NAMES_TRANSPORT = re.compile(
@@ -25,6 +27,7 @@ ENTRIES = {
     **dict.fromkeys(("hash", "btree", "lmdb", "cdb", "dbm", "texthash"), PLAIN_ENTRY),
     **dict.fromkeys(("regexp", "pcre"), PATTERN_ENTRY),
 }
+MAX_TABLE_BYTES = 64 << 20
 
 
 def results_in(tables: str, root: str) -> Iterator[str]:
@@ -33,9 +36,11 @@ def results_in(tables: str, root: str) -> Iterator[str]:
     for entries in re.findall(r"\binline:\{((?:[^{}]|\{[^{}]*\})*)\}", tables):
         yield from re.findall(r"(?:^|[\s,{])[^\s,={}]+\s*=\s*([^\s,{}]+)", entries)
     for kind, path in re.findall(r"\b(" + "|".join(ENTRIES) + r"):(/[^\s,{}]+)", tables):
-        source = next(filter(os.path.isfile, [root + path, path]), os.devnull)
-        with open(source, encoding="utf-8", errors="replace") as file:
-            yield from ENTRIES[kind].findall(file.read())
+        with contextlib.suppress(OSError):
+            content = read_regular(root + path if os.path.isfile(root + path) else path, MAX_TABLE_BYTES)
+            # The last line may be cut.
+            whole = content.rpartition(b"\n")[0] if len(content) == MAX_TABLE_BYTES else content
+            yield from ENTRIES[kind].findall(whole.decode("utf-8", "replace").replace("\r\n", "\n"))
 
 
 def missing_transports(configuration: Configuration, root: str = "") -> Set[Tuple[str, str]]:

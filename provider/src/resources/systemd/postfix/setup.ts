@@ -5,7 +5,7 @@ import { indent } from "../../../common/reporter";
 import { quoteOutput } from "../../../common/toolOutput";
 import { defaultPostfixInstance } from "../../../postfix/instance";
 import { adviseOnDifferences } from "../../../postfix/maintainedTables";
-import { findSetupDifferences, type SetupDifference } from "../../../postfix/setupDifferences";
+import { findSetupDifferences, listOmissions, type SetupDifference } from "../../../postfix/setupDifferences";
 import { warnOfExpiringCertificates } from "../../../remotePostfix/delivery";
 import type { ClusterSession } from "../../../session/clusterSession";
 import { readPlannedSetups, readPresentSetups, type PlannedSetups } from "../../files/plannedPostfix";
@@ -33,6 +33,12 @@ function compareNodes(
     session.reporter.warnOnce(
       resource,
       `the Postfix configuration could not be compared on all nodes:\n${indent(reasons.join("\n"))}`,
+    );
+  const omissions = listOmissions(setups);
+  if (omissions.length > 0)
+    session.reporter.warnOnce(
+      resource,
+      `these files of Postfix were not compared in full:\n${quoteOutput(session, omissions.join("\n"))}\nCheck whether Postfix is meant to use them, and compare them by hand.`,
     );
   return findSetupDifferences(setups, { reference, perNode });
 }

@@ -1,10 +1,12 @@
-# Reads a server's Postfix for "adopt --postfix", and prints the result as JSON. server.ts has its types.
-#
-#   settings FILE       the parameters, the services, and the servers that listen on this machine. Only Debian has FILE.
-#   files EACH TOTAL    the files whose paths are a JSON list on standard input, with the content of those that are
-#                       within the limits for each file and for all files, in bytes
-#
-# It writes nothing. The warnings of postconf are not passed on, because they quote values.
+"""Reads a server's Postfix for "adopt --postfix", and prints the result as JSON. adopt/postfix/server.ts has its types.
+
+settings FILE    the parameters, the services, and the servers that listen on this machine. Only Debian has FILE.
+files REQUEST    the files at the `paths` of a JSON object, with the content of those that are within its limits for
+                 `each` file and in `total`, in bytes. Its `namedBy` has the authors of the file that names them.
+
+It writes nothing. The warnings of postconf are not passed on, because they quote values.
+"""
+
 import base64
 import grp
 import json
@@ -14,10 +16,24 @@ import re
 import stat
 import subprocess
 import sys
-from typing import Dict, List, NamedTuple, Optional
+from pathlib import PurePosixPath
+from typing import Dict, List, NamedTuple, Optional, Tuple
+
+from pulumi_pacemaker.base import owners
+from pulumi_pacemaker.base.opening import (
+    Irregular,
+    Opened,
+    Refused,
+    Users,
+    describe_users,
+    open_regular,
+    read_regular,
+    with_groups,
+)
 
 FOLDER = "/etc/postfix"
 POSTCONF = "/usr/sbin/postconf"
+MAX_MASTER_BYTES = 16 << 20
 
 
 class Result(NamedTuple):
@@ -43,14 +59,15 @@ def run(*argv: str) -> Result:
 
 def read_text(path: str) -> Optional[str]:
     try:
-        with open(path, "rb") as file:
-            return text_of(file.read())
+        return text_of(read_regular(path, MAX_MASTER_BYTES))
     except OSError:
         return None
 
 
 def packages_of(paths: List[str]) -> Dict[str, str]:
     """The Debian package of each path that has one."""
+    # dpkg-query takes a name with one of these characters for a pattern.
+    paths = [path for path in paths if re.fullmatch(r"[^*?\[\\\0]{1,1000}", path)]
     output = run("dpkg-query", "--search", "--", *paths).output if paths else ""
     return {path: name for name, path in re.findall(r"^([a-z0-9+.-]+)(?::\w+)?: (/.*)", output, re.MULTILINE)}
 
@@ -60,7 +77,7 @@ def listeners() -> List[Dict[str, Optional[str]]]:
     units = {}
     for line in run("ss", "-Hlntxp").output.split("\n"):
         words, pid = line.split(), re.search(r"pid=(\d+)", line)
-        cgroup = read_text(f"/proc/{pid.group(1)}/cgroup") if pid else None
+        cgroup = owners.read_text(f"/proc/{pid.group(1)}/cgroup") if pid else None
         unit = re.search(r"/([^/\n]+)\.service$", cgroup or "", re.MULTILINE)
         if unit:
             units[words[4]] = unit.group(1)
@@ -99,10 +116,10 @@ def settings() -> Dict[str, object]:
     }
 
 
-def is_hidden(path: str) -> bool:
+def is_hidden(opened: Opened, path: str) -> bool:
     """Whether a folder on the way keeps other users from the file."""
-    folder = os.path.dirname(path)
-    return not os.stat(folder).st_mode & stat.S_IXOTH or (folder != "/" and is_hidden(folder))
+    folders = opened.folders + [os.stat(str(folder)) for folder in PurePosixPath(path).parents]
+    return any(not folder.st_mode & stat.S_IXOTH for folder in folders)
 
 
 def account_names(found: os.stat_result) -> Dict[str, object]:
@@ -117,39 +134,50 @@ def account_names(found: os.stat_result) -> Dict[str, object]:
     return {"owner": owner, "group": group}
 
 
-def files(each: int, total: int, paths: List[str]) -> List[Dict[str, object]]:
+def describe_file(path: str, named_by: Users, limit: int) -> Tuple[Dict[str, object], int]:
+    """Also returns how many bytes were read."""
+    with open_regular(path, named_by) as opened:
+        # The program would write the file on every node. A user may choose that only for a file of their own.
+        if named_by and not any(with_groups(user) & opened.keepers for user in named_by):
+            raise Refused(f"{describe_users(named_by)} controls a file that names it, but may not change it")
+        found = opened.status
+        if found.st_size > limit:
+            return {"state": "oversized", "size": found.st_size}, 0
+        content = opened.read(limit)
+        return {
+            "state": "read",
+            "content": base64.b64encode(content).decode(),
+            **account_names(found),
+            "mode": found.st_mode & 0o777,
+            "isLinked": opened.real_path != path,
+            "isHidden": is_hidden(opened, path),
+            "authors": sorted(opened.authors),
+        }, len(content)
+
+
+def files(paths: List[str], named_by: Users, each: int, total: int) -> List[Dict[str, object]]:
     packages = packages_of(paths)
     results: List[Dict[str, object]] = []
     for path in paths:
-        result: Dict[str, object] = {"package": packages.get(path)}
-        results.append(result)
         try:
-            found = os.stat(path)
-            real = os.path.realpath(path)
-            result.update(account_names(found), size=found.st_size, mode=found.st_mode & 0o777)
-            result.update(isLinked=real != path, isHidden=is_hidden(path) or is_hidden(real))
-            if not stat.S_ISREG(found.st_mode):
-                result.update(state="irregular")
-            elif found.st_size > min(each, total):
-                result.update(state="oversized")
-            else:
-                with open(path, "rb") as file:
-                    result.update(state="read", content=base64.b64encode(file.read()).decode())
-                total -= found.st_size
+            result, size = describe_file(path, named_by, min(each, total))
+            total -= size
         except (FileNotFoundError, NotADirectoryError):
-            result.update(state="absent")
+            result = {"state": "absent"}
+        except Irregular:
+            result = {"state": "irregular"}
+        except Refused as refusal:
+            result = {"state": "refused", "reason": str(refusal)}
         except OSError as error:
-            result.update(state="unreadable", reason=error.strerror)
+            result = {"state": "unreadable", "reason": error.strerror}
+        results.append({**result, "package": packages.get(path)})
     return results
 
 
-def main(action: str, *arguments: str) -> None:
+def main() -> None:
+    action, argument = sys.argv[1:]
     if action == "settings":
-        print(json.dumps({"isDebian": os.path.exists(arguments[0]), **settings()}))
+        print(json.dumps({"isDebian": os.path.exists(argument), **settings()}))
     else:
-        each, total = map(int, arguments)
-        print(json.dumps(files(each, total, json.load(sys.stdin))))
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])
+        request = json.loads(argument)
+        print(json.dumps(files(request["paths"], frozenset(request["namedBy"]), request["each"], request["total"])))

@@ -1,12 +1,14 @@
-# Builds, checks and compares lookup tables with Postfix's own tools:
-#
-#   build FOLDER TOOL TYPE:PATH   builds the table with postmap or postalias, and fails if that drops a line
-#   check FOLDER TYPE:PATH        fails if Postfix finds a bad line in a table that it reads as text
-#   compare FOLDER PATH...        prints "TOOL TYPE:PATH" for each built table that is not what TOOL makes of PATH
-#   audit FOLDER TOOL:TYPE:PATH...  prints as JSON the bad lines of each table, and whether it was built from its source
-#
-# FOLDER has the main.cf. The tools exit with 0 when they drop a line, and their warnings quote it. A table may hold
-# passwords, so only the number of the line and the reason are printed.
+"""Builds, checks and compares lookup tables with Postfix's own tools.
+
+build FOLDER TOOL TYPE:PATH     builds the table with postmap or postalias, and fails if that drops a line
+check FOLDER TYPE:PATH          fails if Postfix finds a bad line in a table that it reads as text
+compare FOLDER PATH...          prints "TOOL TYPE:PATH" for each built table that is not what TOOL makes of PATH
+audit FOLDER TOOL:TYPE:PATH...  prints as JSON the bad lines of each table, and whether it was built from its source
+
+FOLDER has the main.cf. The tools exit with 0 when they drop a line, and their warnings quote it. A table may hold
+passwords, so only the number of the line and the reason are printed.
+"""
+
 import json
 import os
 import re
@@ -15,6 +17,8 @@ import subprocess
 import sys
 import tempfile
 from typing import Dict, List, NamedTuple, Optional, Tuple
+
+from pulumi_pacemaker.base.opening import MAX_COPIED_BYTES, open_regular, path_for_tools, read_regular
 
 # Starts a line that has no content of a file, and is therefore not censored: `ownWords` in model/files.ts.
 OWN_WORDS = "\x1e"
@@ -62,8 +66,17 @@ def write_configuration(scratch: str, main: bytes) -> None:
 
 
 def read_bytes(path: str) -> bytes:
-    with open(path, "rb") as file:
-        return file.read()
+    return read_regular(path, MAX_COPIED_BYTES)
+
+
+def for_tools(scratch: str, path: str, ending: str = "") -> Optional[str]:
+    """Returns the name under which the tools may open a table, or None if its file cannot be read."""
+    try:
+        with open_regular(path + ending) as opened:
+            found = path_for_tools(opened, scratch, ending)
+    except OSError:
+        return None
+    return found[: len(found) - len(ending)]
 
 
 def first_words(path: str) -> Dict[int, str]:
@@ -163,22 +176,24 @@ def alias_entries(scratch: str, kind: str, path: str) -> Optional[List[str]]:
 def is_of_other_type(kind: str, built_path: str) -> bool:
     """Whether the header of a file names another type. postmap would say so too, but pauses for a second then."""
     try:
-        with open(built_path, "rb") as file:
-            return MAGIC_NUMBERS.get(int.from_bytes(file.read(16)[12:], sys.byteorder), kind) != kind
+        return MAGIC_NUMBERS.get(int.from_bytes(read_regular(built_path, 16)[12:], sys.byteorder), kind) != kind
     except OSError:
         return False
 
 
 def compare(scratch: str, paths: List[str]) -> int:
     for path in paths:
+        source = for_tools(scratch, path)
         for kind, ending in LISTABLE.items():
-            if not (os.access(path, os.R_OK) and os.path.exists(path + ending)):
+            if source is None or not os.path.exists(path + ending):
                 continue
-            built = None if is_of_other_type(kind, path + ending) else entries(scratch, f"{kind}:{path}")
-            if built is None or built != entries(scratch, "texthash:" + path):
+            table = for_tools(scratch, path, ending)
+            is_listed = table is not None and not is_of_other_type(kind, table + ending)
+            built = entries(scratch, f"{kind}:{table}") if is_listed else None
+            if built is None or built != entries(scratch, "texthash:" + source):
                 print(f"postmap {kind}:{path}")
             # postalias ends each table with this entry.
-            if built is None or "@\t@" not in built or built != alias_entries(scratch, kind, path):
+            if built is None or "@\t@" not in built or built != alias_entries(scratch, kind, source):
                 print(f"postalias {kind}:{path}")
     return 0
 
@@ -186,28 +201,32 @@ def compare(scratch: str, paths: List[str]) -> int:
 def audit(scratch: str, tool: str, kind: str, path: str) -> Dict[str, object]:
     """Judges a table without changing it: a table that must be built is built from a copy of its source."""
     ending = {**LISTABLE, "cdb": ".cdb"}.get(kind)
+    source = for_tools(scratch, path)
+    if source is None:
+        return {"state": "unknown", "findings": []}
     if ending is None:
-        result = run("postmap", "-c", scratch, "-q", "127.0.0.1", f"{kind}:{path}")
-        found, state = findings(path, result.log, "postmap", False), "current"
+        result = run("postmap", "-c", scratch, "-q", "127.0.0.1", f"{kind}:{source}")
+        found, state = findings(source, result.log, "postmap", False), "current"
     else:
-        copy = shutil.copyfile(path, os.path.join(tempfile.mkdtemp(dir=scratch), "table"))
+        built = for_tools(scratch, path, ending)
+        copy = shutil.copyfile(source, os.path.join(tempfile.mkdtemp(dir=scratch), "table"))
         result = run(tool, "-o", "-c", scratch, f"{kind}:{copy}")
         found = findings(copy, result.log, tool, True)
         if not os.path.exists(path + ending):
             state = "unbuilt"
-        elif result.code != 0 or not os.access(path + ending, os.R_OK):
+        elif result.code != 0 or built is None:
             state = "unknown"
         elif kind == "cdb":
-            state = "current" if read_bytes(path + ending) == read_bytes(copy + ending) else "stale"
+            state = "current" if read_bytes(built + ending) == read_bytes(copy + ending) else "stale"
         else:
             # A table of aliases may have been built with the other tool, which leaves out the last entry.
-            tables = [entries(scratch, f"{kind}:{name}") for name in (path, copy)]
+            tables = [entries(scratch, f"{kind}:{name}") for name in (built, copy)]
             live, rebuilt = (set(table or []) - {"@\t@"} for table in tables)
             state = "unknown" if None in tables else "current" if live == rebuilt else "stale"
     return {"state": state, "findings": [finding._asdict() for finding in found]}
 
 
-def main(action: str, folder: str, *arguments: str) -> int:
+def perform(action: str, folder: str, *arguments: str) -> int:
     with tempfile.TemporaryDirectory(dir="/run" if os.access("/run", os.W_OK) else None) as scratch:
         if action == "compare":
             # The node's main.cf may be broken. Only this parameter decides which lines count, and how keys are folded.
@@ -221,5 +240,5 @@ def main(action: str, folder: str, *arguments: str) -> int:
         return build(scratch, *arguments) if action == "build" else check(scratch, *arguments)
 
 
-if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+def main() -> None:
+    sys.exit(perform(*sys.argv[1:]))
