@@ -44,7 +44,8 @@ export interface QueueStatus extends Queue {
  *
  * A message's age comes from its file's birth time, because the modification time of a deferred message is that of its
  * next attempt (qmgr(8)). If the file system records no birth time, root reads the arrival time from the queue file
- * (the first T record with a time), with the rights of the queue's owner, who can replace its names. Other users get the file's change time, which may be that of the last attempt.
+ * (the first T record with a time), with the rights of the queue's owner, who can replace its names. Other users get
+ * the file's change time, which may be that of the last attempt.
  *
  * Only root and Postfix may read the queue. Other users run `find` through sudo, as one command that a sudoers rule can
  * name. A file without the owner's execute bit is no message yet, or the rest of a broken session. A second `find`
