@@ -14,7 +14,7 @@ home=$(cd -P "$work/.." && echo "${PWD%/}")/$RUNNER_FOLDER
 # shellcheck disable=SC3067 # dash and bash have -O.
 enter() { cd -P "$home" && [ "$PWD" = "$home" ] && [ -O . ]; }
 
-isRunning() (enter && [ -p requests ] && read -r supervisor <pid && kill -0 "$supervisor")
+isRunning() (enter && [ -p requests ] && read -r process <pid && kill -0 "$process")
 
 start() (
   rm -rf "$home"
