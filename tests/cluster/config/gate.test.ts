@@ -55,6 +55,8 @@ test("a stack that gets a gate, and gives it up", async (t) => {
   await enableFencing(lab);
   const project = await makeProject(t, lab, { program: "" });
   const withoutFencing = unfenced + program(hot);
+  // The stack does not depend on the property, and is refused if its service is created first.
+  await deploy(project, unfenced);
   await deploy(project, withoutFencing);
   const started = await starts(lab);
   assert.equal(started.length, 1 + lab.nodes.length);
