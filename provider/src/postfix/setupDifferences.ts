@@ -43,7 +43,7 @@ interface Aspect {
 
 type Setups = ReadonlyMap<string, PostfixSetup>;
 
-/** Returns a line for each file that was left out of the comparison because another user controls it. */
+/** Returns "NODE: PATH: REASON" for each file that was not compared in full because a user other than root controls it. */
 export function listOmissions(setups: Setups): string[] {
   return [...setups].flatMap(([node, { omissions = {} }]) =>
     Object.entries(omissions).map(([path, reason]) => printableName(`${node}: ${path}: ${reason}`)),

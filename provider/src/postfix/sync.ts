@@ -25,7 +25,7 @@ export interface PostfixSetup {
   readonly master: Readonly<Record<string, string>>;
   /** The tables and files that main.cf and master.cf name, and those that these name, by path. Null means missing. */
   readonly files: Readonly<Record<string, SetupFile | null>>;
-  /** Why a file that another user controls was not read in full, or not followed, as a clause by its path. */
+  /** Why a file was not compared in full, keyed by its path. Each reason names the local user who controls the file. */
   readonly omissions?: Readonly<Record<string, string>>;
   /** What the configuration needs on the node, keyed by words such as "the package postfix-pcre". */
   readonly needs: Readonly<Record<string, { readonly setting: string; readonly isMet: boolean }>>;

@@ -92,12 +92,12 @@ async function readClosure(server: Server, start: readonly Reference[]): Promise
       for (const file of found) if (file.state === "read") total -= file.content.length;
       return found;
     };
-    // A file that was refused to one user may belong to another one, who names it too.
-    const isOpen = (path: string): boolean => {
+    // A file is requested again if it was refused for one user's list, and the list of another user names it too.
+    const needsRequest = (path: string): boolean => {
       const known = files.get(path);
       return !known || (known.found.state === "refused" && ![key, ""].includes(known.readFor));
     };
-    const paths = [...new Set(references.map(({ path }) => path))].filter(isOpen);
+    const paths = [...new Set(references.map(({ path }) => path))].filter(needsRequest);
     const found = new Map([
       ...(await lookAtFiles(server, paths.filter(isOwnToEachMachine))),
       ...(await askInBatches(
@@ -112,7 +112,7 @@ async function readClosure(server: Server, start: readonly Reference[]): Promise
     for (const reference of references) {
       const file = files.get(reference.path)!;
       const visit = JSON.stringify([key, reference]);
-      // A user must not give another meaning to a file that was read with the rights of somebody else.
+      // Only the authors for whom a file was read can have the names in it followed.
       if (file.readFor !== key || visited.has(visit)) continue;
       visited.add(visit);
       file.references.push(reference);

@@ -51,11 +51,11 @@ export interface ReadFile {
   readonly isLinked: boolean;
   /** Whether a folder keeps other users from the file, whatever its mode is. */
   readonly isHidden: boolean;
-  /** Who has a say in the content, and so in the files that it names. */
+  /** The users and groups that can change or choose this file, and so decide which files it names. */
   readonly authors?: Authors;
 }
 
-/** Users and groups other than root, in the words of base/opening.py. */
+/** Users and groups other than root. Each is "user UID", "group GID" or "everyone", as in base/opening.py. */
 export type Authors = readonly string[];
 
 export type ServerFile = { readonly package?: string | null } & (

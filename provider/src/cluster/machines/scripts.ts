@@ -14,7 +14,7 @@ export interface Machine {
   readonly facts: MachineFacts;
 }
 
-/** Long enough for Pacemaker to shut down, and longer than the wait for the lock of node.sh. */
+/** The time limit of a script's action. It covers a shutdown of Pacemaker, and exceeds node.sh's wait for its lock. */
 const actionTimeoutSeconds = 300;
 
 /** The exit code of a script that has reached a time limit of its own. */
@@ -33,7 +33,7 @@ const readingActions = [
   "device-users",
 ];
 
-/** Returns the text of a script of this folder, after the lock and the values of distributions that it needs. */
+/** Returns a script of this folder, preceded by the definitions of `take_lock` and `sbd_settings` if it uses them. */
 export function machineScript(name: string): string {
   const own = readNodeScript(__dirname, name);
   const source = own.includes("take_lock ") ? withRootLock(own) : own;

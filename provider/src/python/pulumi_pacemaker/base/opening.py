@@ -27,17 +27,17 @@ BLOCK_BYTES = 1 << 20
 
 
 class Refused(OSError):
-    """Another user has chosen the file, and may not have it read. The text is a clause about the file."""
+    """Another user has chosen a file that must not be read for them. The message can follow "because"."""
 
 
 class Irregular(OSError):
-    """It is a folder, a FIFO, a device or a file of the kernel, which may block or have no end."""
+    """The path leads to a folder, a FIFO, a device or a file of the kernel, which may block or have no end."""
 
 
 class Opened(NamedTuple):
     file: BinaryIO
     status: os.stat_result
-    # It has no link.
+    # The path of the file, with all links resolved.
     real_path: str
     # The folders that the real path leads through.
     folders: List[os.stat_result]
@@ -97,7 +97,7 @@ def with_groups(user: str) -> Set[str]:
 
 
 def could_read(user: str, found: os.stat_result, folders: List[os.stat_result]) -> bool:
-    """Goes by owners and modes. An owner can always change the mode."""
+    """Judges by owners and modes, and not by ACLs. An owner counts as a reader, because they can change the mode."""
     names = with_groups(user)
 
     def permits(one: os.stat_result, others_bit: int) -> bool:
