@@ -40,9 +40,10 @@ export async function runOn(lab: Lab, host: string, script: string): Promise<str
   return stdout;
 }
 
-/** Returns the sections of a page, each with its blocks of commands. */
+/** Returns the sections of a page, each with its indented blocks of commands. Fenced code is left out. */
 export function sectionsOf(page: string): { heading: string; texts: string[] }[] {
   return readFileSync(join(REPO, page), "utf8")
+    .replace(/^ *```.*?^ *```$/gms, "")
     .split(/^#+ /m)
     .map((section) => ({ heading: section.split("\n")[0]!, texts: section.match(/(^ {4}.*\n)+/gm) ?? [] }));
 }
