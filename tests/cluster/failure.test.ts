@@ -22,7 +22,8 @@ import {
 } from "../../harness/cluster";
 import { noWaitTimedOut } from "./life/waits";
 
-const breakStart = "postconf -e inet_interfaces=203.0.113.1";
+// No node has the second address. Without the first, the provider would refuse the group before its start.
+const breakStart = ({ floatingAddress }: Lab) => `postconf -e inet_interfaces=${floatingAddress},203.0.113.1`;
 
 const brokenUnit = "/etc/systemd/system/broken.service";
 
@@ -67,7 +68,7 @@ onLab(oneSuite("bookworm"), "a start that fails", (lab) => {
   test("a failed start and a closed port are reported and stored, and the next up repairs them", async (t) => {
     const inPostfix = (script: string) => onEveryNode(lab(), `cd /etc/postfix; ${script}`);
     const unit = lab().suite === "bookworm" ? "postfix@-" : "postfix";
-    await inPostfix(`cp -a main.cf kept; ${breakStart}`);
+    await inPostfix(`cp -a main.cf kept; ${breakStart(lab())}`);
     const project = await makeProject(t, lab(), { program: smtpStack.program });
     const sampler = await Sampler.start(lab());
     t.after(() => sampler.stop());
@@ -106,7 +107,7 @@ onLab(oneSuite("bookworm"), "a start that fails", (lab) => {
 
   test("a stack that never started stays without rollback, and a destroy leaves nothing of it", async (t) => {
     const before = await configuration(lab());
-    await onEveryNode(lab(), breakStart);
+    await onEveryNode(lab(), breakStart(lab()));
     const project = await makeProject(t, lab(), { program: smtpStack.program });
     assert.doesNotMatch(failedWith(await project.up()).output, /rollback/);
     assert.deepEqual(parseCib(await cibText(lab())).groups.get("smtp-stack")?.members, smtpStack.members);
