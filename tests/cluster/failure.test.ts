@@ -22,7 +22,7 @@ import {
 } from "../../harness/cluster";
 import { noWaitTimedOut } from "./life/waits";
 
-// No node has the second address. Without the first, the provider would refuse the group before its start.
+// Postfix fails to start, because no node has 203.0.113.1. The provider refuses a list without the floating address.
 const breakStart = ({ floatingAddress }: Lab) => `postconf -e inet_interfaces=${floatingAddress},203.0.113.1`;
 
 const brokenUnit = "/etc/systemd/system/broken.service";

@@ -92,7 +92,7 @@ async function readClosure(server: Server, start: readonly Reference[]): Promise
       for (const file of found) if (file.state === "read") total -= file.content.length;
       return found;
     };
-    // A file is requested again if it was refused for one user's list, and the list of another user names it too.
+    // A file that one user may not read is requested again if a file of another user names it too.
     const needsRequest = (path: string): boolean => {
       const known = files.get(path);
       return !known || (known.found.state === "refused" && ![key, ""].includes(known.readFor));

@@ -51,11 +51,11 @@ export interface ReadFile {
   readonly isLinked: boolean;
   /** Whether a folder keeps other users from the file, whatever its mode is. */
   readonly isHidden: boolean;
-  /** The users and groups that can change or choose this file, and so decide which files it names. */
+  /** The users and groups, except root, that can edit this file or make its path lead to another file. */
   readonly authors?: Authors;
 }
 
-/** Users and groups other than root. Each is "user UID", "group GID" or "everyone", as in base/opening.py. */
+/** The users and groups, except root, that control a file. Each is "user UID", "group GID" or "everyone". */
 export type Authors = readonly string[];
 
 export type ServerFile = { readonly package?: string | null } & (

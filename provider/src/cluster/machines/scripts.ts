@@ -14,7 +14,7 @@ export interface Machine {
   readonly facts: MachineFacts;
 }
 
-/** The time limit of a script's action. It covers a shutdown of Pacemaker, and exceeds node.sh's wait for its lock. */
+/** How long a script may run on a machine. This allows for a shutdown of Pacemaker, or node.sh's wait for its lock. */
 const actionTimeoutSeconds = 300;
 
 /** The exit code of a script that has reached a time limit of its own. */
