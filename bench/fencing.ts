@@ -98,6 +98,17 @@ const withSilentBmc = (lab: Lab, bmcs: Bmcs): Benchmark =>
     async restore(node, survivor) {
       await bmcs.repair(node);
       await bmcs.power.on(node);
-      await query(lab, survivor, `crm_resource --cleanup --resource bmc-${node}`);
+      await query(lab, survivor, restartDevice(`bmc-${node}`));
     },
   });
+
+/** A monitor that began during the silence may fail after a cleanup, and leave the device stopped. A stop ends it. */
+function restartDevice(id: string): string {
+  const device = `crm_resource --resource ${id}`;
+  return [
+    `${device} --meta --set-parameter target-role --parameter-value Stopped`,
+    "crm_resource --wait",
+    `${device} --cleanup`,
+    `${device} --meta --delete-parameter target-role`,
+  ].join(" && ");
+}
