@@ -98,12 +98,15 @@ const withSilentBmc = (lab: Lab, bmcs: Bmcs): Benchmark =>
     async restore(node, survivor) {
       await bmcs.repair(node);
       await bmcs.power.on(node);
-      await query(lab, survivor, restartDevice(`bmc-${node}`));
+      await query(lab, survivor, deviceRestartCommand(`bmc-${node}`));
     },
   });
 
-/** A monitor that began during the silence may fail after a cleanup, and leave the device stopped. A stop ends it. */
-function restartDevice(id: string): string {
+/**
+ * Returns the command that stops a fence device, clears its failures and starts it again. Without the stop, a monitor
+ * that still waits for the BMC can fail after the cleanup, and `on-fail=stop` then keeps the device stopped.
+ */
+function deviceRestartCommand(id: string): string {
   const device = `crm_resource --resource ${id}`;
   return [
     `${device} --meta --set-parameter target-role --parameter-value Stopped`,

@@ -92,7 +92,8 @@ async function readClosure(server: Server, start: readonly Reference[]): Promise
       for (const file of found) if (file.state === "read") total -= file.content.length;
       return found;
     };
-    // A file that one user may not read is requested again if a file of another user names it too.
+    // The server refuses a file if the authors of the Postfix file that refers to it may not read it. A reference from
+    // a file with other authors can be allowed, so the server is then asked again.
     const needsRequest = (path: string): boolean => {
       const known = files.get(path);
       return !known || (known.found.state === "refused" && ![key, ""].includes(known.readFor));

@@ -51,11 +51,11 @@ export interface ReadFile {
   readonly isLinked: boolean;
   /** Whether a folder keeps other users from the file, whatever its mode is. */
   readonly isHidden: boolean;
-  /** The users and groups, except root, that can edit this file or make its path lead to another file. */
+  /** Who besides root can change this file's content, or replace the file, a folder or a link in its path. */
   readonly authors?: Authors;
 }
 
-/** The users and groups, except root, that control a file. Each is "user UID", "group GID" or "everyone". */
+/** Who besides root can change or replace a file. Each entry is "user UID", "group GID" or "everyone". */
 export type Authors = readonly string[];
 
 export type ServerFile = { readonly package?: string | null } & (

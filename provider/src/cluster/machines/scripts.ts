@@ -14,7 +14,10 @@ export interface Machine {
   readonly facts: MachineFacts;
 }
 
-/** How long a script may run on a machine. This allows for a shutdown of Pacemaker, or node.sh's wait for its lock. */
+/**
+ * The time limit for one run of a set-up script, such as node.sh or install.sh, over SSH. It must be longer than a
+ * shutdown of Pacemaker, and than the time for which node.sh waits for its lock.
+ */
 const actionTimeoutSeconds = 300;
 
 /** The exit code of a script that has reached a time limit of its own. */
