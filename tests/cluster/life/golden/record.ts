@@ -6,7 +6,8 @@
  *     node scripts/start.mjs tests/cluster/life/golden/record.ts record NAME [CHECKOUT [VARIANT]]
  *     npm run lab -- down --name record
  *
- * Machines without a cluster, as above, get the program with a Cluster (format 3). A lab that is a cluster of three nodes
+ * Machines without a cluster, as above, get the program with a Cluster (format 3), or with the variant `relay` the
+ * README's program of 0.7.0 with a table and a password (format 10). A lab that is a cluster of three nodes
  * gets the program with every other resource type (format 2), and is reset before and afterwards. With the variant
  * `requires`, it gets a hot standby with required services instead (format 4), and with `acceptsMail` a cold standby
  * with a service on every node (format 5). With `agents`, it gets a health check, a grace period and the automatic drain
@@ -141,6 +142,35 @@ new pacemaker.LocationConstraint("smtp-location", {
 });
 `;
 
+const relay = `
+const cluster = new pacemaker.Cluster("mail", {
+  connection: { hosts: connection.hosts, privateKey: connection.privateKey },
+  trustOnFirstUse: true, packages: ["postfix", "nftables"],
+  totem: { token: 600, token_coefficient: 0, token_retransmits_before_loss_const: 3 },
+  transport: { links: [{ ping_interval: 250, ping_timeout: 2000 }] },
+});
+const smtp = new pacemaker.SmtpStack("smtp", {
+  connection: cluster.connection, ip, cidrNetmask, standby: "hot", waitForQuorum: false,
+  healthCheck: { acceptsMail: true, network: true, interval: "4s", timeout: "1s", failures: 2 },
+  gracePeriod: "10s", autoDrain: true, meta: { "resource-stickiness": 100 },
+  postfix: {
+    main: {
+      smtpd_banner: "$myhostname recorded",
+      smtp_sasl_password_maps: "static:relay:recorded-password",
+      virtual_alias_maps: "$default_database_type:/etc/postfix/virtual",
+    },
+    maps: { virtual: { content: "info@example.org root@localhost" } },
+  },
+});
+new pacemaker.ClusterProperties("fast-takeover", {
+  connection: cluster.connection, properties: { "transition-delay": "20ms", "dc-deadtime": "2s" },
+});
+new pacemaker.LocationConstraint("smtp-location", {
+  connection: cluster.connection, resource: smtp.floatingIp, node: "node-01", score: 1000,
+});
+exports.credentials = cluster.credentials;
+`;
+
 const variants: Readonly<Record<string, string>> = {
   requires: withRequires,
   acceptsMail: withAcceptsMail,
@@ -148,6 +178,7 @@ const variants: Readonly<Record<string, string>> = {
   readme: coldProgram,
   marks: withMarks,
   takeover: withTakeover,
+  relay,
 };
 
 /** Files that are newer than this one were written while the program ran. */
@@ -227,7 +258,7 @@ function modulesOf(t: TestContext, checkout: string): string {
 const [labName, name, givenCheckout = REPO, variant] = process.argv.slice(2);
 if (!labName || !name || !/^[\w-]+$/.test(name) || (variant !== undefined && !Object.hasOwn(variants, variant))) {
   console.error(
-    "Usage: record.ts LAB NAME [CHECKOUT [requires|acceptsMail|agents|readme|marks|takeover]], with a NAME such as format-3",
+    "Usage: record.ts LAB NAME [CHECKOUT [requires|acceptsMail|agents|readme|marks|takeover|relay]], with a NAME such as format-3",
   );
   process.exit(2);
 }
@@ -243,7 +274,7 @@ const commit = execFileSync("git", ["-C", checkout, "rev-parse", "HEAD"], { enco
 const isCluster = lab.stage === undefined;
 const isVirtual = lab.nodes[0]!.isVirtual;
 const replicated = sourceOf({ device: {}, stack: { healthCheck: {} } });
-const program = isVirtual ? replicated : !isCluster ? withCluster : variant ? variants[variant]! : everyType;
+const program = isVirtual ? replicated : variant ? variants[variant]! : isCluster ? everyType : withCluster;
 if (isCluster) after(() => labReset(lab));
 
 // The test runner is used for the clean-up that the harness registers.
