@@ -478,6 +478,7 @@ def create_folders():
 
 def delete():
     """Deletes the files, and then each of the folders that is empty. What is gone already is no error."""
+    remove_undo()
     count = 0
     for path in request["paths"] + sorted(request["folders"], reverse=True):
         try:
@@ -531,7 +532,7 @@ def commit():
     # Before anything can go wrong: nobody is to go back to these.
     clear(request["ended"], "old", "none")
     refuse_changed()
-    moves = []
+    moves, backups = [], []
     for path in request["paths"]:
         look_at(path)
         folder = folder_of(path, moves)
@@ -541,13 +542,60 @@ def commit():
         os.lstat(new, dir_fd=folder)
         # Where a rollout was broken off, what was there before that one is what to go back to.
         if not exists(old, folder) and not exists(none, folder):
+            backups.append(path)
             if exists(name, folder):
                 os.link(name, old, src_dir_fd=folder, dst_dir_fd=folder, follow_symlinks=False)
             else:
                 make(none, folder, b"", os.geteuid(), os.getegid(), 0o600)
         keep_type(name, new, folder)
         moves.append((path, folder, new))
-    return switch(moves, activated)
+    install_undo(moves)
+    hold, refusal = begin_hold(moves)
+    if refusal:
+        # The rollback then has nothing to restore or to activate here.
+        clear(backups, "old", "none")
+        remove_undo()
+        return {"failed": [], "refusal": {"words": refusal}}
+    return switch(moves, hold, activated)
+
+
+def sync_folders(paths):
+    for path in set(os.path.dirname(one) for one in paths):
+        handle = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
+        try:
+            os.fsync(handle)
+        finally:
+            os.close(handle)
+
+
+def install_undo(moves):
+    """Puts the backups on the disk, and then the unit of undo.ts. A node that cannot take the unit goes on without it."""
+    undo = request.get("undo")
+    if not undo or len(moves) < 2:
+        return
+    for folder in set(folder for _, folder, _ in moves):
+        os.fsync(folder)
+    with contextlib.suppress(OSError):
+        for path, text in undo["files"].items():
+            remove(path + ".new", None)
+            make(path + ".new", None, bytes_of(text), os.geteuid(), os.getegid(), 0o644)
+            os.rename(path + ".new", path)
+        wants = os.path.dirname(undo["link"])
+        if not os.path.isdir(wants):
+            os.mkdir(wants)
+            os.chmod(wants, 0o755)
+        if not os.path.lexists(undo["link"]):
+            os.symlink(undo["target"], undo["link"])
+        sync_folders([undo["target"], undo["link"]])
+
+
+def remove_undo():
+    undo = request.get("undo")
+    paths = [undo["link"]] + [path + ending for path in undo["files"] for ending in ("", ".new")] if undo else []
+    paths = [path for path in paths if os.path.lexists(path)]
+    for path in paths:
+        remove(path, None)
+    sync_folders(paths)
 
 
 def folder_of(path, moves):
@@ -556,12 +604,11 @@ def folder_of(path, moves):
     return known[0] if known else parent(path)
 
 
-def switch(moves, activate):
+def switch(moves, hold, activate):
     """Moves the files while their service is held, and activates them. A second process does that if this one dies.
 
     A move has a path, its open folder, and the name of the file that takes its place, or None to remove the file.
     """
-    hold = begin_hold(moves)
 
     def complete():
         try:
@@ -581,7 +628,8 @@ def switch(moves, activate):
             remove(source or beside(path, "none"), folder)
         for folder in set(folder for _, folder, _ in moves):
             os.fsync(folder)
-        return {"failed": [json.loads(failure.decode())]} if failure.strip() else activate()
+        remove_undo()
+        return {"failed": [json.loads(failure.decode())]} if failure and failure.strip() else activate()
 
     ours, theirs = socket.socketpair()
     if os.fork() == 0:
@@ -608,9 +656,9 @@ def switch(moves, activate):
 
 
 def begin_hold(moves):
-    """Starts the command `hold` of script.ts. If it fails or hangs, the files are replaced all the same."""
+    """Starts the command `hold` of script.ts. Returns it, or else None and the reason why it does not hold the service."""
     if not request.get("hold") or not moves:
-        return None
+        return None, None
     ours, theirs = socket.socketpair()
     process = subprocess.Popen(
         request["hold"], stdin=theirs, stdout=theirs, stderr=subprocess.DEVNULL,
@@ -618,8 +666,14 @@ def begin_hold(moves):
     )
     theirs.close()
     sources = {path: source and os.path.join(os.path.dirname(path), source) for path, _, source in moves}
-    tell_hold((process, ours), json.dumps(sources))
-    return process, ours
+    answer = tell_hold((process, ours), json.dumps(sources))
+    if answer is None:
+        return None, "the command that holds the service did not answer in time. " + request["timeoutAdvice"]
+    if not answer:
+        return None, "the command that holds the service failed. The node's journal has the error"
+    if answer.startswith(b"refused: "):
+        return None, answer.decode("utf-8", "replace").partition(" ")[2].strip()
+    return (process, ours), None
 
 
 def end_hold(hold):
@@ -627,13 +681,14 @@ def end_hold(hold):
 
 
 def tell_hold(hold, line):
-    """Sends a line, and waits for the answer or for the end of the command."""
+    """Sends a line, and waits for the answer or for the end of the command. Returns None if it hangs."""
     process, channel = hold
     try:
         channel.sendall(line.encode() + b"\n")
         if select.select([channel], [], [], request["holdSeconds"] * request.get("timeoutFactor", 1))[0]:
             return channel.recv(most_words)
         os.killpg(process.pid, signal.SIGKILL)
+        return None
     except OSError:
         # It has ended.
         pass
@@ -668,7 +723,13 @@ def revert():
         hide_old([path for path, _, source in moves if source])
         return activated()
 
-    return dict(switch(moves, activate) if moves else {"failed": []}, count=len(moves))
+    if not moves:
+        remove_undo()
+        return {"failed": [], "count": 0}
+    install_undo(moves)
+    # The new files may be why the service cannot be held, so the old ones come back in any case.
+    hold, _ = begin_hold(moves)
+    return dict(switch(moves, hold, activate), count=len(moves))
 
 
 def hide_old(paths):
@@ -695,6 +756,7 @@ def unstage():
 
 
 def finish():
+    remove_undo()
     return clear(request["paths"], "old", "none", "new")
 
 

@@ -155,6 +155,7 @@ export async function rollOut(
       paths: node.paths,
       activate: activation.argv,
       hold: activation.hold,
+      all: node.all,
       ended: completed.includes(node) ? node.all : [],
     });
     if (failed.length > 0)

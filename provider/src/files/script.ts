@@ -10,6 +10,7 @@ import type { Host } from "../ssh/exec";
 import { assertSupportedPacemaker } from "../cluster/nodes/version";
 import { timeoutAdvice } from "../common/timeoutFactor";
 import { quoteOutput, withPrintable } from "../common/toolOutput";
+import { undoUnit } from "./undo";
 
 /** The exit code and output of a command that ran on a node. */
 export interface CommandReport {
@@ -112,6 +113,7 @@ export interface ActivateRequest {
    * A command that holds the service while the files are replaced. It gets a line of JSON that has, by path, the file
    * that will take its place, or null. It prints a line once it holds the service, and ends after the next line of input.
    * If the service has not survived the new files, it prints a `FailedCommand` as JSON before it ends.
+   * If it prints "refused: " and a cause instead of its first line, or fails or hangs before it, a commit replaces nothing.
    */
   readonly hold?: readonly string[] | undefined;
 }
@@ -127,6 +129,8 @@ export interface CommitRequest extends ActivateRequest {
    * restore them.
    */
   readonly ended: readonly string[];
+  /** Every path that may have a backup. A boot after a power cut between the renames restores these. */
+  readonly all: readonly string[];
 }
 
 /** The timeout of each activation command, in seconds. */
@@ -232,6 +236,8 @@ export async function runCensored(
 /**
  * Moves the staged files into place, keeps the old ones as backups, and runs the activation commands. Returns the
  * command that failed, if any.
+ *
+ * @throws PacemakerError if the service could not be held. The node then keeps its files.
  */
 export async function commitFiles(
   target: FileScriptTarget,
@@ -269,25 +275,38 @@ export async function unstageFiles(target: FileScriptTarget, paths: readonly str
 
 /** Removes the backups and staged copies that a rollout has left next to the files. */
 export async function finishFiles(target: FileScriptTarget, paths: readonly string[]): Promise<void> {
-  await runFileScript(target, { do: "finish", paths }, true, 60);
+  await runFileScript(target, { do: "finish", paths, undo: undoUnit(target.resource, paths) }, true, 60);
 }
 
 interface ProblemResponse {
   readonly problems?: readonly FileProblem[];
 }
 
+interface ActivateResponse extends ProblemResponse {
+  readonly failed: readonly FailedCommand[];
+  /** Why the command `hold` has not held the service. */
+  readonly refusal?: { readonly words: string };
+}
+
 async function runAndActivate(
   target: FileScriptTarget,
   node: string,
-  request: ActivateRequest & { do: string },
+  request: ActivateRequest & { do: string; all?: readonly string[] },
 ): Promise<readonly FailedCommand[]> {
-  const { failed, problems } = await runFileScript<{ failed: readonly FailedCommand[] } & ProblemResponse>(
+  const { failed, problems, refusal } = await runFileScript<ActivateResponse>(
     target,
-    { ...request, activateSeconds, holdSeconds },
+    { ...request, activateSeconds, holdSeconds, undo: undoUnit(target.resource, request.all ?? request.paths) },
     false,
     activateSeconds + 60 + (request.hold ? 2 * holdSeconds : 0),
   );
   assertNoFileProblems(target.resource, [{ node, problems: problems ?? [] }]);
+  if (refusal)
+    throw new PacemakerError(
+      "cluster",
+      `${target.resource}: the files on ${node} were not replaced, because the service could have read a mixture of old and new ones: ` +
+        `${refusal.words.replace(/\.$/, "")}. Run this again. If the cause remains, put ${node} in standby for the update, so that the service does not run there.`,
+      target.host.address,
+    );
   return failed;
 }
 

@@ -1,7 +1,7 @@
 """Holds a running Postfix while files/node.py replaces several files. See docs/decisions/0031-a-hold-in-a-reload.md.
 
 The first line of the input has the `Replacements`. This program prints a line when the files may be replaced, and lets
-Postfix go on after the next line, or at the end of the input.
+Postfix go on after the next line, or at the end of the input. If Postfix cannot be held, it prints the cause instead.
 """
 
 import contextlib
@@ -22,7 +22,7 @@ from pulumi_pacemaker.postfix.master import master_of
 from pulumi_pacemaker.postfix.reload import end_removed_services
 from pulumi_pacemaker.rollout import sessions
 from pulumi_pacemaker.rollout.changes import Replacements, mixes_in_sessions, needs_new_main, read_both
-from pulumi_pacemaker.rollout.daemons import await_rest, children_of, has_pending, have_started, survives_reload
+from pulumi_pacemaker.rollout.daemons import await_rest, children_of, has_pending, have_started, is_starting, survives_reload
 from pulumi_pacemaker.rollout.leases import Lease, wait_until, waits_for_lease
 
 ATTEMPTS = 5
@@ -33,23 +33,38 @@ START_SECONDS = 0.4
 REST_SECONDS = 0.5
 
 
+class NotAtRestError(Exception):
+    """Postfix could read a mixture of old and new files. The argument is the cause."""
+
+
+def begin_reload(master: Process, lease: Lease, path: str) -> str:
+    """Returns why the master and its daemons have not come to rest at the lease, or an empty text if they have."""
+    if not lease.is_held:
+        return f"another process keeps {path} open"
+    os.kill(master.pid, signal.SIGHUP)
+    if not wait_until(lambda: waits_for_lease(master.pid), MASTER_SECONDS):
+        return f"its master (pid {master.pid}) did not begin a reload within {MASTER_SECONDS} s"
+    # A daemon that is still starting would open new tables. It may be waiting for another daemon to start.
+    wait_until(lambda: have_started(master), START_SECONDS)
+    starting = ", ".join(f"{one.name} (pid {one.pid})" for one in children_of(master) if is_starting(one))
+    return starting and f"{starting} had not finished starting"
+
+
 def hold_master(folder: str, master: Process) -> Lease:
     """Stops the master in a reload, before it reads master.cf. It starts no daemon until the lease is released."""
-    for attempt in range(1, ATTEMPTS + 1):
+    path = f"{folder}/master.cf"
+    for _ in range(ATTEMPTS):
         wait_until(lambda: have_started(master), 1)
-        lease = Lease(f"{folder}/master.cf")
-        if lease.is_held:
-            os.kill(master.pid, signal.SIGHUP)
-            is_waiting = wait_until(lambda: waits_for_lease(master.pid), MASTER_SECONDS)
-            # A daemon that is still starting would open new tables. It may be waiting for another daemon to start.
-            if not is_waiting or wait_until(lambda: have_started(master), START_SECONDS):
-                break
-        if attempt < ATTEMPTS:
-            lease.release()
-            time.sleep(START_SECONDS)
-    else:
-        syslog.syslog(syslog.LOG_WARNING, f"{folder} is replaced although Postfix has not come to rest")
-    return lease
+        lease = Lease(path)
+        if not lease.is_supported:
+            syslog.syslog(syslog.LOG_WARNING, f"Postfix is not held, because {folder} has no file leases")
+            return lease
+        cause = begin_reload(master, lease, path)
+        if not cause:
+            return lease
+        lease.release()
+        time.sleep(START_SECONDS)
+    raise NotAtRestError(cause)
 
 
 @contextlib.contextmanager
@@ -75,6 +90,11 @@ def let_replace() -> None:
     with contextlib.suppress(BrokenPipeError):
         os.write(1, b"held\n")
     sys.stdin.readline()
+
+
+def refuse(cause: str) -> None:
+    with contextlib.suppress(BrokenPipeError):
+        os.write(1, f"refused: {cause}\n".encode("utf-8", "replace"))
 
 
 def succeeds(*argv: str) -> bool:
@@ -131,5 +151,7 @@ def main() -> None:
             print(json.dumps({"argv": ["postfix", "reload"], "code": 1, "words": exit_message}))
         # Another drain may have copied the old main.cf meanwhile.
         stop_drain(drain)
+    except NotAtRestError as error:
+        refuse(f"Postfix did not come to rest: {error}")
     except Exception:
         log_exception(f"Postfix could not be held while {folder} was replaced")

@@ -1,6 +1,7 @@
 """Makes the processes that open a file wait. The kernel ends a lease with its holder, and 45 s after the first open."""
 
 import contextlib
+import errno
 import fcntl
 import os
 import re
@@ -29,12 +30,14 @@ class Lease:
         # The kernel asks for the file with this signal, whose default action ends the process.
         signal.signal(signal.SIGIO, signal.SIG_IGN)
         self.descriptor: Optional[int] = os.open(path, os.O_RDONLY)
+        self.is_supported = True
         self.is_held = wait_until(self.acquire, ACQUIRE_SECONDS)
 
     def acquire(self) -> bool:
         try:
             return self.descriptor is not None and fcntl.fcntl(self.descriptor, fcntl.F_SETLEASE, fcntl.F_WRLCK) == 0
-        except OSError:
+        except OSError as error:
+            self.is_supported = error.errno == errno.EAGAIN
             return False
 
     def release(self) -> None:
