@@ -34,7 +34,8 @@ const layers = [
   ["base"],
   ["postfix", "pacemaker", "network"],
   ["trial", "intake", "delivery", "decision"],
-  ["check", "tasks"],
+  ["tasks"],
+  ["check"],
   ["agent", "rollout"],
 ];
 

@@ -2,9 +2,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { isIPv6 } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { basePath, inNamespace, type Lab } from "../../lab";
+import { listeningPorts } from "../../lab/containers";
 import { clientAddress } from "../../lab/plan";
 import { waitUntil } from "../../lab/wait";
 
@@ -30,7 +32,8 @@ export interface SinkRelay extends Relay {
 export async function startRelay(lab: Lab, address: string = clientAddress): Promise<SinkRelay> {
   const folder = mkdtempSync(join(tmpdir(), "soak-relay-"));
   chmodSync(folder, 0o777);
-  const sink = `/usr/sbin/smtp-sink -u nobody -d /mnt/message. ${address}:${relayPort} 100`;
+  const [host, table] = isIPv6(address) ? [`[${address}]`, "tcp6"] : [address, "tcp"];
+  const sink = `/usr/sbin/smtp-sink -u nobody -d /mnt/message. '${host}:${relayPort}' 100`;
   const [program = "", ...args] = inNamespace(lab.namespace, [
     "unshare",
     "--mount",
@@ -53,7 +56,7 @@ export async function startRelay(lab: Lab, address: string = clientAddress): Pro
       readdirSync(folder)
         .map((name) => readFileSync(join(folder, name), "utf8"))
         .find((text) => text.includes(messageId))
-        ?.match(/^X-Client-Addr: (\S+)/m)?.[1],
+        ?.match(/^X-Client-Addr: (?:ipv6:)?(\S+)/im)?.[1],
     freeze: (isFrozen) => void child.kill(isFrozen ? "SIGSTOP" : "SIGCONT"),
     async stop() {
       child.kill("SIGKILL");
@@ -63,9 +66,7 @@ export async function startRelay(lab: Lab, address: string = clientAddress): Pro
   };
   const listens = (): Promise<string | undefined> =>
     Promise.resolve(
-      readFileSync(`/proc/${String(child.pid)}/net/tcp`, "utf8").includes(
-        `:${relayPort.toString(16).toUpperCase().padStart(4, "0")} 00000000:0000 0A`,
-      )
+      listeningPorts(readFileSync(`/proc/${String(child.pid)}/net/${table}`, "utf8")).has(relayPort)
         ? undefined
         : "it does not listen",
     );

@@ -91,8 +91,9 @@ export const installedFiles = (lab: Lab) =>
     find /etc/systemd/system -path '/etc/systemd/system/postfix*.d*'`,
   );
 
-/** By node: the nftables tables of this package. */
-export const ourTables = (lab: Lab) => onEveryNode(lab, "nft list tables | grep pulumi-pacemaker || :");
+/** By node: the nftables tables of this package, or those that are named after one resource. */
+export const ourTables = (lab: Lab, resource = "") =>
+  onEveryNode(lab, `nft list tables | grep pulumi-pacemaker-${resource} || :`);
 
 /** Hands a message in on a node, as cron does. Returns its Message-ID. */
 export async function handIn(lab: Lab, node: string, recipient: string): Promise<string> {

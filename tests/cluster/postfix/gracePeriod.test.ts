@@ -259,7 +259,7 @@ test(`gracePeriod (${suite})`, async (t) => {
     const next = await addressLeaves(lab, node);
     assert.equal(await expiries(lab, node), before + 1);
     await liftBan(lab, "cold");
-    assert.match((await ourTables(lab))[next]!, /^table inet \S+-noreset\n$/);
+    assert.match((await ourTables(lab, "smtp_service"))[next]!, /^table inet \S+-noreset\n$/);
   });
 
   await t.test("no client of haproxy with the manual's settings sees an error in a slow move", async (t) => {
@@ -376,7 +376,7 @@ test(`gracePeriod (${suite})`, async (t) => {
 
   await t.test("turning it off restarts nothing, and leaves no rule", async (t) => {
     await assertRestartsNothing(t, plain);
-    assert.deepEqual(await ourTables(lab), everywhere(lab, ""));
+    assert.deepEqual(await ourTables(lab, "smtp_service"), everywhere(lab, ""));
   });
 
   await t.test("it works for a second address with IPv6 and a second port, beside firewalld and ufw", async (t) => {

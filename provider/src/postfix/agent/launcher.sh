@@ -209,6 +209,7 @@ stop)
     [ "$(lasting_ban --query)" != banned ] || will_return || lasting_ban --delete
     withdraw '' _grade _reason _alerts _findings _network
     [ ! -e "$state/$resource.gatekeeper" ] || withdraw _gate
+    timeout 10 nft delete table inet "pulumi-pacemaker-$resource-source" 2>/dev/null
   elif ! is_failover; then
     run_modules
   fi

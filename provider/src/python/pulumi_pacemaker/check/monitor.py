@@ -8,6 +8,7 @@ from pulumi_pacemaker.check import alerts, comparison, recovery, replicas, unblo
 from pulumi_pacemaker.check.attempts import Attempts
 from pulumi_pacemaker.check.gatekeeping import Gatekeeping, Orders
 from pulumi_pacemaker.check.notes import Notes
+from pulumi_pacemaker.check.sending import Sending
 from pulumi_pacemaker.check.step import Stepper
 from pulumi_pacemaker.check.watching import Watching
 from pulumi_pacemaker.decision.decide import Decision
@@ -54,6 +55,7 @@ class Monitor:
                 status, service, timeout = self.stepper.status, self.settings.service, self.settings.timeout
                 unblock.review_deliveries(status, service, self.node, self.notes, timeout, self.cache)
             self.publish_findings()
+            Sending(self.stepper, self.notes).review()
             self.publish_alerts()
         finally:
             self.notes.save()

@@ -7,7 +7,7 @@ import os
 import socket
 import subprocess
 from pathlib import Path
-from typing import Any, Dict, List, NamedTuple
+from typing import Any, Dict, Iterator, List, NamedTuple
 
 from pulumi_pacemaker.base.limits import scaled
 
@@ -48,10 +48,15 @@ def covers(outer: str, inner: str) -> bool:
     return wide.prefixlen <= narrow.prefixlen and narrow.network_address in wide
 
 
-def ip(*words: str) -> Any:
+def ip(*words: str, stdin: bytes = b"") -> Any:
     environment = dict(os.environ, PATH="/usr/sbin:/usr/bin:/sbin:/bin")
-    output = subprocess.check_output(["ip", "-json", *words], env=environment, timeout=scaled(10))
+    output = subprocess.check_output(["ip", "-json", *words], input=stdin, env=environment, timeout=scaled(10))
     return json.loads(output.decode("utf-8", "replace") or "[]", strict=False)
+
+
+def change(*commands: str) -> None:
+    """Runs the commands in one process, and stops at the first that fails."""
+    ip("-batch", "-", stdin="".join(f"{one}\n" for one in commands).encode())
 
 
 def link_of(entry: Any) -> Link:
@@ -103,12 +108,18 @@ def subscribe() -> socket.socket:
     return changes
 
 
-def delete_address(link: Link, address: str) -> None:
+@contextlib.contextmanager
+def promoting(interface: str) -> Iterator[None]:
     """By default, deleting the first IPv4 address of a subnet also deletes the others, such as the node's own."""
-    setting = Path("/proc/sys/net/ipv4/conf", link.name, "promote_secondaries")
-    is_first = next(one for one in link.addresses if covers(f"{address}/{link.addresses[address]}", one)) == address
+    setting = Path("/proc/sys/net/ipv4/conf", interface, "promote_secondaries")
     with contextlib.ExitStack() as undo:
-        if is_first and family_of(address) == 4 and setting.read_text().strip() == "0":
+        if setting.read_text().strip() == "0":
             setting.write_text("1")
             undo.callback(setting.write_text, "0")
+        yield
+
+
+def delete_address(link: Link, address: str) -> None:
+    is_first = next(one for one in link.addresses if covers(f"{address}/{link.addresses[address]}", one)) == address
+    with promoting(link.name) if is_first and family_of(address) == 4 else contextlib.ExitStack():
         ip("address", "delete", f"{address}/{link.addresses[address]}", "dev", link.name)
