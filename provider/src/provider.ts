@@ -2,13 +2,17 @@
  * The entry point of the dynamic provider. Every state loads it as `pulumi-pacemaker/provider`, so its exports are
  * permanent. The handlers accept the state of every earlier release.
  */
+import { withEncryptedSecrets } from "./handlers/encryptedSecrets";
 import { createHandlers, type Handlers } from "./handlers/handlers";
 import { resourceTypes } from "./resources/registry";
 import { startProviderDeployment } from "./handlers/providerProcess";
 
 const deployment = startProviderDeployment(resourceTypes);
 
-const handlersOf = (name: string): Handlers => createHandlers(deployment, resourceTypes.get(name)!);
+function handlersOf(name: string): Handlers {
+  const type = resourceTypes.get(name)!;
+  return withEncryptedSecrets(type, createHandlers(deployment, type));
+}
 
 export const floatingIp = handlersOf("floatingIp");
 export const primitive = handlersOf("primitive");

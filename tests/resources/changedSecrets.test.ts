@@ -69,3 +69,19 @@ test("a resource with secrets that is adopted with an update is listed in hiding
   const steps = [{ op: "create", urn, newState }];
   assert.deepEqual(parsePulumiPreview(JSON.stringify({ steps })).hiding, ["db"]);
 });
+
+test("a secret that the state has in plain text counts as unchanged", () => {
+  const inputs = { main: { srs_secret: "hush", relayhost: "a" } };
+  const diagnostics: object[] = [];
+  const log = new MessageLog(({ text }) => Promise.resolve(void diagnostics.push({ urn, message: text })));
+  reportChangedInputs(log, urn, [], inputs, inputs);
+  const [oldState, newState] = [inputs, shown(inputs)].map((one) => ({ urn, type, inputs: one }));
+  const steps = [{ op: "update", urn, oldState, newState }];
+  assert.deepEqual(parsePulumiPreview(JSON.stringify({ steps, diagnostics })).operations[0]!.inputs, inputs);
+});
+
+test("an output that is encrypted as a whole is compared by its input", () => {
+  const state = { urn, type, inputs: shown(db), outputs: { options: "[secret]" } };
+  const steps = [{ op: "same", urn, oldState: state, newState: state }];
+  assert.deepEqual(parsePulumiPreview(JSON.stringify({ steps })).operations[0]!.previous, shown(db));
+});

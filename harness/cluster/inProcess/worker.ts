@@ -5,6 +5,7 @@ import { Module } from "node:module";
 import { join } from "node:path";
 import { compileFunction } from "node:vm";
 import * as pacemaker from "../../../provider/src";
+import { withEncryptedSecrets } from "../../../provider/src/handlers/encryptedSecrets";
 import { createHandlers, type Handlers } from "../../../provider/src/handlers/handlers";
 import { runPulumiCli } from "../../../provider/src/pulumi/cli";
 import { resourceTypes } from "../../../provider/src/resources/registry";
@@ -108,7 +109,7 @@ function runProgram(folder: string): object {
 /** Returns what `pulumi-pacemaker/provider` exports, but with handlers that use the deployment of the current command. */
 function providerExports(current: () => Deployment): Record<string, Handlers> {
   const entries = [...resourceTypes].map(([name, type]) => {
-    const bound = (): Handlers => createHandlers(current(), type);
+    const bound = (): Handlers => withEncryptedSecrets(type, createHandlers(current(), type));
     const handlers: Handlers = {
       check: (...args) => bound().check(...args),
       diff: (...args) => bound().diff(...args),

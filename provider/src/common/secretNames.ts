@@ -1,6 +1,6 @@
 /**
- * Whether the resource classes mark an option with this name as a secret in Pulumi's state. Another name in this list
- * would change existing states, so add it to `secrecyOf`, which includes these.
+ * Whether the resource classes mark an option with this name as a secret. Stored states rely on this list, so add another
+ * name to `secrecyOf`, which includes these. The provider has Pulumi encrypt whatever that finds.
  */
 export function isSecretName(name: string): boolean {
   return /pass|secret|token|private|community/i.test(name);

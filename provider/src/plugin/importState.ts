@@ -4,15 +4,13 @@
  */
 import { convertObjects } from "../adopt";
 import { isDeclaration, type Declaration, type ConvertedObject } from "../adopt/declaration";
-import { isProperties, type Properties } from "../manifest/inputs";
-import { isSecretInput } from "../model/secrets";
+import { type Properties } from "../manifest/inputs";
 import { selectableNames } from "../adopt/select";
 import { omit } from "../adopt/spelling";
 import { observeShared, type ClusterReader } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { classNameToTypeName, typeNameToClassName, resourceTypeFor } from "./typeTokens";
-import { wrapSecret } from "./secrets";
 
 /**
  * Returns the state of a resource that declares the CIB object exactly as it is.
@@ -75,16 +73,6 @@ function formatNotFound(
   if (!isDeclaration(other)) return `${subject} cannot be declared by a program. ${other.id} ${other.why}.`;
   const actualClassName = typeNameToClassName(other.kind);
   return `${id} is a resource of the type ${actualClassName}, not ${className}. To import it, run: pulumi import pacemaker:index:${actualClassName} NAME ${id}`;
-}
-
-/**
- * Marks as secret every value that may be a secret: the values that `adopt` would move to the stack's configuration.
- */
-export function markLikelySecrets(value: unknown, name = "", parentName?: string): unknown {
-  if (Array.isArray(value)) return value.map((item) => markLikelySecrets(item, name, parentName));
-  if (isProperties(value))
-    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, markLikelySecrets(item, key, name)]));
-  return isSecretInput(name, value, parentName) ? wrapSecret(value) : value;
 }
 
 const listObjects = (cib: Cib): readonly ConvertedObject[] => Object.values(convertObjects(cib, new Map())).flat();

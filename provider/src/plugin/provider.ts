@@ -13,7 +13,7 @@ import { jumpHostRefusal } from "../lifecycle/jumpHosts";
 import { validateMonitorsInput } from "../resources/primitives/operationsSchema";
 import { withMonitorsInOperations } from "../lifecycle/storedMonitors";
 import { constructComponent } from "./components";
-import { readImportedState, markLikelySecrets } from "./importState";
+import { readImportedState } from "./importState";
 import { classNameFromUrn, isStackChild, resourceNameFromUrn, resourceTypeFor } from "./typeTokens";
 import {
   hasListInOperations,
@@ -34,6 +34,7 @@ import {
 import { encodeChangedInputs, type PluginConfig } from "./service";
 import { checkProviderConfig, configuredConnection, isProviderUrn } from "./configuration";
 import type { Deployment } from "../lifecycle/deployment";
+import { withEncryptedSecrets } from "../handlers/encryptedSecrets";
 import { type Handlers, createHandlers } from "../handlers/handlers";
 import { lintSettings } from "../sdk/lintSettings";
 import { declaredSecrets } from "../lifecycle/inputSecrets";
@@ -79,7 +80,8 @@ interface PluginContext {
 
 function handlersFor(deployment: Deployment, urn: string, properties: Properties): Handlers {
   deployment.secrets.add(() => declaredSecrets(unwrapProperties(properties), findSecretWrappers(properties)));
-  return createHandlers(deployment, resourceTypeFor(classNameFromUrn(urn)).type, urn);
+  const { type } = resourceTypeFor(classNameFromUrn(urn));
+  return withEncryptedSecrets(type, createHandlers(deployment, type, urn));
 }
 
 async function checkResource(
@@ -165,9 +167,11 @@ async function readResource(
   // `pulumi import` generates code from these inputs, with secrets in plain text. Omit the connection, which the
   // provider's configuration supplies.
   if (isImported) delete inputs.connection;
-  const withSecretMarks = (values: Properties | undefined) =>
-    toPluginForm(urn, state, isImported ? (markLikelySecrets(values) as Properties | undefined) : values);
-  return { id: result.id ?? "", props: withSecretMarks(result.props), inputs: withSecretMarks(inputs) };
+  return {
+    id: result.id ?? "",
+    props: toPluginForm(urn, state, result.props),
+    inputs: toPluginForm(urn, state, inputs),
+  };
 }
 
 async function deleteResource(

@@ -1,5 +1,6 @@
 /** Finds the parameters that are secret, also those that are only a part of a secret value. */
 import { secrecyOf } from "../common/secrecy";
+import { nestedTexts } from "../common/texts";
 import { parseServiceOverrides } from "./masterCf";
 import { expandKnownReferences } from "./references";
 
@@ -57,3 +58,25 @@ export const isHiddenService = (fields: string, hidden: ReadonlySet<string>): bo
   secrecyOf({ kind: "service", value: fields }) !== "none" ||
   [...fields.matchAll(/(\w+) ?=/g)].some(([, name]) => hidden.has(name!)) ||
   [...parseServiceOverrides(fields).keys()].some((name) => hidden.has(name));
+
+/** The inputs `main` and `master`. They may not have been validated yet. */
+export type DeclaredSettings = Readonly<Record<"main" | "master", Readonly<Record<string, unknown>>>>;
+
+/** Returns each setting as one text, with all the items of a list and the values of all nodes. */
+export function joinValues(settings: DeclaredSettings["main"]): Values {
+  const join = (value: unknown): string =>
+    typeof value === "number"
+      ? String(value)
+      : nestedTexts(value)
+          .map(({ text }) => text)
+          .join(" ");
+  return new Map(Object.entries(settings).map(([name, value]) => [name, join(value)]));
+}
+
+/** Returns the declared parameters and services whose values no message shows. */
+export function findHiddenSettings(declared: DeclaredSettings): ReadonlySet<string> {
+  const settings = { main: joinValues(declared.main), master: joinValues(declared.master) };
+  const hidden = findHiddenParameters([settings]);
+  const services = [...settings.master].filter(([, fields]) => isHiddenService(fields, hidden));
+  return new Set([...hidden, ...services.map(([key]) => key)]);
+}

@@ -71,7 +71,8 @@ export const hasSecretInputs = (inputs: Properties): boolean => secretInputNames
 
 /**
  * Returns the inputs of an update with each changed secret replaced, so that it differs from its old value. A changed
- * secret in `options` gets a second placeholder; any other changed secret becomes unknown.
+ * secret in `options` gets a second placeholder; any other changed secret becomes unknown. An unchanged secret gets its
+ * old value, which the state may not have encrypted yet.
  *
  * @param reported the differences that the provider logged. Without them, all secrets count as unknown if nothing else
  *   differs, and as unchanged otherwise.
@@ -85,12 +86,15 @@ export function markChangedSecrets(
   const changed = secretInputNames(inputs).flatMap((name): [string, unknown][] => {
     if (!reported) return [[name, unknownValue]];
     const parts = reported[name];
-    if (!parts) return [];
+    if (!parts) return [[name, before[name] ?? inputs[name]]];
     const fields = asObject(inputs[name]);
     if (Object.keys(fields).length === 0) return [[name, unknownValue]];
     const value = name === "options" ? changedSecretPlaceholder : unknownValue;
-    const secrets = parts.filter((part) => containsSecret(fields[part]));
-    const marked = Object.fromEntries(secrets.map((part) => [part, value]));
+    const old = asObject(before[name]);
+    const secrets = Object.keys(fields).filter((part) => containsSecret(fields[part]));
+    const marked = Object.fromEntries(
+      secrets.map((part) => [part, parts.includes(part) ? value : (old[part] ?? fields[part])]),
+    );
     return [[name, { ...fields, ...marked }]];
   });
   return { ...inputs, ...Object.fromEntries(changed) };

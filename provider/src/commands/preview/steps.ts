@@ -1,7 +1,7 @@
 /** Converts the output of `pulumi preview --json` into the operations on this package's resources. */
 import { z } from "zod";
 import type { Operation } from "../../preview/operation";
-import { parseChangedInputs, hasSecretInputs, markChangedSecrets } from "../../preview/secrets";
+import { parseChangedInputs, hasSecretInputs, markChangedSecrets, secretPlaceholder } from "../../preview/secrets";
 import { withMonitorsInOperations } from "../../lifecycle/storedMonitors";
 import { resourceTypes } from "../../resources/registry";
 import type { ResourceType } from "../../lifecycle/resourceType";
@@ -205,9 +205,14 @@ function toHandlerState(state: ResourceState | undefined): ResourceState | undef
   );
 }
 
-/** Returns a resource's inputs merged with its outputs, as the handlers receive its state. */
+/**
+ * Returns a resource's inputs merged with its outputs, as the handlers receive its state. An output that
+ * is hidden as a whole yields to its input, in which only the secrets are hidden.
+ */
 function withOutputs(state: ResourceState | undefined): Record<string, unknown> | undefined {
-  return state && { ...state.inputs, ...state.outputs };
+  if (!state) return undefined;
+  const shown = Object.entries(state.outputs).filter(([, value]) => value !== secretPlaceholder);
+  return { ...state.outputs, ...state.inputs, ...Object.fromEntries(shown) };
 }
 
 /** Returns the URNs that a resource depends on, either as a whole or through a property. */

@@ -3,8 +3,8 @@ import { pythonCommand, runPython } from "../../common/python";
 import { maskSecrets } from "../../common/secretSet";
 import type { Rollout } from "../../files/rollout";
 import { postfixCheckScript } from "../../postfix/check";
-import { postfixFilePaths, type DeclaredPostfix, type MainValue } from "../../postfix/desiredFiles";
-import { findHiddenParameters, isHiddenService } from "../../postfix/secretSettings";
+import { postfixFilePaths, type DeclaredPostfix } from "../../postfix/desiredFiles";
+import { findHiddenSettings, joinValues } from "../../postfix/secretSettings";
 import { programOf } from "../../python/program";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -35,20 +35,9 @@ export function postfixChecks(session: ClusterSession, postfix: DeclaredPostfix)
 }
 
 /** Returns the parameters and services of whose values no part may be shown. */
-function findSecretSettings({ secrets }: ClusterSession, { main, master }: DeclaredPostfix): string[] {
-  const joined = (values: DeclaredPostfix["main"]): Map<string, string> =>
-    new Map(Object.entries(values).map(([name, value]) => [name, textsOf(value).join(" ")]));
-  const settings = { main: joined(main), master: joined(master) };
-  const hidden = findHiddenParameters([settings]);
-  const isHidden = (name: string, text: string): boolean =>
-    (settings.master.has(name) ? isHiddenService(text, hidden) : hidden.has(name)) ||
-    maskSecrets(text, secrets.list()) !== text;
-  return [...settings.main, ...settings.master]
-    .filter(([name, text]) => text.includes("$") && isHidden(name, text))
+function findSecretSettings({ secrets }: ClusterSession, postfix: DeclaredPostfix): string[] {
+  const hidden = findHiddenSettings(postfix);
+  return [...joinValues(postfix.main), ...joinValues(postfix.master)]
+    .filter(([name, text]) => text.includes("$") && (hidden.has(name) || maskSecrets(text, secrets.list()) !== text))
     .map(([name]) => name);
-}
-
-function textsOf(value: MainValue): readonly string[] {
-  if (value === null || typeof value !== "object") return [String(value)];
-  return "perNode" in value ? Object.values(value.perNode).flatMap(textsOf) : value;
 }
