@@ -27,6 +27,7 @@ export {
   type ClusterHostArgs,
   type CorosyncOptions,
   type QuorumDeviceArgs,
+  type AllowedSenderArgs,
   type WatchdogArgs,
   type TransportArgs,
 } from "./sdk/cluster";

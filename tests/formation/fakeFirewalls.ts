@@ -49,6 +49,7 @@ export class FakeMachine implements Machine {
     const [, , script, , action = "", ...args] = argv;
     const print = (lines: readonly string[]): ExecResult => ({ code: 0, stdout: lines.join("\n"), stderr: "" });
     if (script === machineScript("firewall.sh")) return print(this.firewall(action, args));
+    if (script === machineScript("safeguards.sh")) return print([]);
     if (script === machineScript("inspect.sh")) return print(this.conf ? [`conf ${toBase64(this.conf)}`] : []);
     if (script === machineScript("node.sh") && action === "resolve") return print(this.names[args[0]!] ?? []);
     if (argv.includes(machineScript("ports.py"))) return print([this.probe(JSON.parse(argv.at(-1)!) as Probe)]);
@@ -78,6 +79,8 @@ export class FakeMachine implements Machine {
           ...args.map((address) => `route ${address} ${address} ${address} dev eth0 src ${this.host.address}`),
           ...[...this.record].map((line) => `recorded ${line}`),
         ];
+      case "routes":
+        return [];
       case "recorded":
         return [...this.record];
       case "bound-udp":

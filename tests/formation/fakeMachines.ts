@@ -2,6 +2,7 @@
 import { newCluster } from "../resources/fakeSsh";
 import { machineScript, toBase64 } from "../../provider/src/cluster/machines/scripts";
 import { CorosyncConf } from "../../provider/src/model/corosync/conf";
+import { renderPortRules } from "../../provider/src/model/portRules";
 import type { ClusterRequest } from "../../provider/src/operations/formation/survey";
 import type { ClusterSpec } from "../../provider/src/plan/formation/spec";
 import { sessionFor, startRun } from "../support/deployment";
@@ -19,6 +20,8 @@ const packages = [
   "corosync-qdevice",
   "corosync-qnetd",
   "sbd",
+  "nftables",
+  "python3",
 ];
 
 class FakeMachine {
@@ -40,6 +43,13 @@ class FakeMachine {
   sbd: readonly string[] | undefined;
   /** The seconds with which the wait after a crash was installed. */
   rejoinWait: string | undefined;
+  /** The rules that close the cluster's ports. needrestart's exclusions come and go with them. */
+  portRules: string | undefined;
+  hasNftables = true;
+  /** The requests to renew the tokens of pcs. */
+  readonly renewals: { node: string; tokens: Record<string, string>; removed: string[] }[] = [];
+  /** Whether a Cluster has formed its cluster. */
+  hasOwner = true;
 
   /** The addresses of its interfaces. */
   addresses: string[];
@@ -73,7 +83,11 @@ class FakeMachine {
       ...this.addresses.map((address) => `address ${address}`),
       ...this.unnamed.map((address) => `unnamed ${address}`),
       "package-manager apt",
-      ...(this.conf ? [`conf ${toBase64(this.conf)}`, `owner ${toBase64(urn)}`, "key-digest key"] : []),
+      ...(this.conf ? [`conf ${toBase64(this.conf)}`, "key-digest key"] : []),
+      ...(this.conf && this.hasOwner ? [`owner ${toBase64(urn)}`] : []),
+      ...(this.portRules
+        ? [`port-rules ${toBase64(this.portRules)}`, "keeps-port-rules yes", "restart-exclusions yes"]
+        : []),
       ...(this.pending ? [`pending ${this.pending}`] : []),
       ...(this.sbd
         ? ["enabled sbd", `sbd SBD_WATCHDOG_DEV=${this.sbd[0]}`, `sbd SBD_WATCHDOG_TIMEOUT=${this.sbd[1]}`]
@@ -128,6 +142,12 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
   for (const machine of machines.slice(0, count)) {
     machine.conf = conf.text;
     machine.active.add("corosync").add("pacemaker");
+    machine.portRules = renderPortRules({
+      tcpPorts: [2224, 9664],
+      udpPorts: [5405],
+      nodeAddresses: members.map(({ address }) => address),
+      allowed: [],
+    });
   }
   const actions: { node: string; action: string; isInMaintenance: boolean }[] = [];
   const [inspectScript, actionScript] = [machineScript("inspect.sh"), machineScript("node.sh")];
@@ -155,6 +175,16 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
         }
         record(`sbd ${words.join(" ")}`);
         machine.sbd = words[0] === "enable" ? words.slice(1) : undefined;
+        return printed("");
+      }
+      if (script === machineScript("safeguards.sh")) {
+        if (!machine.hasNftables) return { code: 69, stdout: "", stderr: "Error: Operation not supported" };
+        const [, rules] = String(options?.stdin ?? "").split("\n");
+        machine.portRules = rules && Buffer.from(rules, "base64").toString();
+        return printed("");
+      }
+      if (argv.includes(machineScript("renewTokens.py"))) {
+        machine.renewals.push(JSON.parse(String(options?.stdin)) as FakeMachine["renewals"][number]);
         return printed("");
       }
       if (program?.endsWith("crm_attribute")) {
@@ -190,6 +220,7 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
   };
   const record = {
     isCreated: true,
+    hasSafeguards: true,
     membershipId: "1",
     nodes: members.map(({ name, address }) => ({ host: address, name, addresses: [address], versions: {} })),
     trustedKeys: Object.fromEntries(connection.hosts.map((host) => [host, { key: "SHA256:recorded" }])),

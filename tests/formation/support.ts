@@ -40,5 +40,8 @@ export const factsOf = (number: number, facts: Partial<MachineFacts> = {}): Mach
   sbd: { device: "/dev/watchdog", timeoutSeconds: 5, softdog: false, hasDisks: false },
   isSoftdogLoaded: false,
   watchdogProperty: undefined,
+  portRules: undefined,
+  keepsPortRules: false,
+  hasRestartExclusions: false,
   ...facts,
 });

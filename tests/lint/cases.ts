@@ -819,6 +819,16 @@ export const cases: Readonly<Record<string, Case>> = {
     ],
   },
 
+  needrestart: {
+    has: [
+      [
+        "needrestart",
+        String.raw`printf '%s\n' '$nrconf{override_rc}{qr(^(corosync|postfix)\b)} = 0;' >>/etc/needrestart/conf.d/pacemaker.conf`,
+        { resources: mail, nodes: { "node-02": { restartableUnits: ["corosync.service", "postfix@-.service"] } } },
+      ],
+    ],
+    hasNot: [{ resources: mail, nodes: { "node-02": {} } }],
+  },
   "started-by-unit": {
     has: [
       ["web", undefined, startedBy("UpheldBy", "a.service", "ActiveState=active")],

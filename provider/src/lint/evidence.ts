@@ -70,6 +70,8 @@ export interface NodeSnapshot {
    * file. The value is undefined if the file does not exist on this node.
    */
   readonly versions: ReadonlyMap<string, string | undefined>;
+  /** The daemons and units of the cluster that needrestart may restart. Undefined if there are none. */
+  readonly restartableUnits?: readonly string[];
   /** The Postfix configuration on the node, by instance name. */
   readonly postfix: ReadonlyMap<string, PostfixSnapshot>;
 }

@@ -10,6 +10,7 @@ import { disagreementRules } from "./rules/disagreements";
 import { earlyTakeoverRules } from "./rules/earlyTakeover";
 import type { LintEvidence, LintProblem, LintRule } from "./evidence";
 import { healthCheckRules } from "./rules/healthCheck";
+import { needrestartRules } from "./rules/needrestart";
 import { nodeRules } from "./rules/nodes";
 import { resourceRules } from "./rules/resources";
 import { spoolRules } from "./rules/spool";
@@ -29,6 +30,7 @@ const findingRules: Rules = {
   ...constraintRules,
   ...nodeRules,
   ...unitStarterRules,
+  ...needrestartRules,
   ...afterPostfixRules,
   ...spoolRules,
   ...earlyTakeoverRules,

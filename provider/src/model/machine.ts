@@ -1,5 +1,5 @@
 /** Parses what cluster/machines/inspect.sh reports about a machine, which may or may not be a cluster node. */
-import { distributions, rhel } from "../common/distributions";
+import { distributions, rhel, type Distribution } from "../common/distributions";
 import { parseSbdSettings, type SbdSettings } from "./watchdog";
 
 export const versionedPrograms = ["pacemaker", "corosync", "pcs"] as const;
@@ -46,6 +46,12 @@ export interface MachineFacts {
   readonly isSoftdogLoaded: boolean;
   /** The value of `stonith-watchdog-timeout` in its copy of the CIB. */
   readonly watchdogProperty: string | undefined;
+  /** The text of the rules that close the cluster's ports, if a Cluster has installed them. */
+  readonly portRules: string | undefined;
+  /** Whether these rules are loaded, and their unit runs and is enabled. */
+  readonly keepsPortRules: boolean;
+  /** Whether it has our exclusions for needrestart. */
+  readonly hasRestartExclusions: boolean;
 }
 
 /**
@@ -92,11 +98,23 @@ export function parseMachineFacts(output: string, startedAt: number, endedAt: nu
     sbd: parseSbdSettings(all("sbd"), one("softdog") === "yes"),
     isSoftdogLoaded: one("softdog-loaded") === "yes",
     watchdogProperty: one("watchdog-property"),
+    portRules: decoded("port-rules"),
+    keepsPortRules: one("keeps-port-rules") === "yes",
+    hasRestartExclusions: one("restart-exclusions") === "yes",
   };
 }
 
+export const familyOf = ({ packageManager }: MachineFacts): Distribution =>
+  distributions.find((one) => one.packageManager === packageManager) ?? rhel;
+
 /** The packages of a cluster node. */
-export function stackPackages({ packageManager }: MachineFacts): string[] {
-  const family = distributions.find((one) => one.packageManager === packageManager) ?? rhel;
-  return [...versionedPrograms, ...family.clusterPackages];
-}
+export const stackPackages = (facts: MachineFacts): string[] => [
+  ...versionedPrograms,
+  ...familyOf(facts).clusterPackages,
+];
+
+/** The packages with which a machine of this family keeps the cluster's ports closed. */
+export const portRulePackages = ({ packages, systemPython }: Distribution): string[] => [
+  packages.nft,
+  ...(systemPython === null ? ["python3"] : []),
+];

@@ -81,6 +81,14 @@ export interface WatchdogArgs {
   softdog?: pulumi.Input<boolean | undefined>;
 }
 
+/** A sender that may reach the cluster's ports although it is not a node. */
+export interface AllowedSenderArgs {
+  /** Its IP address, or a network such as "192.0.2.0/28". */
+  address: pulumi.Input<string>;
+  /** The ports that it may reach, such as 9664 for the HA cluster exporter. Default: all ports of the cluster. */
+  ports?: pulumi.Input<pulumi.Input<number>[] | undefined>;
+}
+
 export interface ClusterArgs {
   /**
    * How to reach the machines. Each host becomes a node: change `hosts` to add, remove or replace one. The user must be
@@ -135,6 +143,15 @@ export interface ClusterArgs {
    * active. A port that was opened is closed when the cluster no longer uses it. Default false.
    */
   openFirewall?: pulumi.Input<boolean | undefined>;
+  /**
+   * The nodes of a cluster that this resource has formed close the ports of corosync, pcsd, the HA cluster exporter and
+   * replicated disks to all but one another. This admits further senders. It opens nothing in another firewall, and has no
+   * effect on an adopted cluster. Default: none.
+   *
+   * @example
+   * allowFrom: [{ address: "192.0.2.15", ports: [9664] }]
+   */
+  allowFrom?: pulumi.Input<pulumi.Input<AllowedSenderArgs>[] | undefined>;
   /**
    * What to do if the hosts already form a cluster of this name. Default: it is taken over if it is as declared, and
    * refused with a list of the differences if it is not. "update": it is taken over and changed.
@@ -200,7 +217,6 @@ export interface ClusterOutputs {
  * @example
  * const cluster = new Cluster("mail", {
  *   connection: { hosts: ["192.0.2.11", "192.0.2.12", "192.0.2.13"], privateKey },
- *   trustOnFirstUse: true,
  *   packages: ["postfix"],
  * });
  */

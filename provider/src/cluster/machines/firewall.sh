@@ -82,6 +82,15 @@ inspect_ufw() {
   printf '%s\n' "$added" | sed -nE 's#^ufw [a-z]+( log| log-all)? ([0-9]+/(tcp|udp))( comment .*)?$#listed ufw - \2#p'
 }
 
+# print_routes ADDRESS...: an address may be a host name.
+print_routes() {
+  for given in "$@"; do
+    for address in $(getent ahosts "$given" | cut -d' ' -f1 | uniq); do
+      echo "route $given $address $(ip -o route get "$address" 2>/dev/null || true)"
+    done
+  done
+}
+
 # remove_rule PORT PLACE ZONE: a rule that is gone already, or whose firewall is, is not an error.
 remove_rule() {
   if [ "$2" = ufw ]; then
@@ -123,12 +132,11 @@ inspect)
     inspect_firewalld
   fi
   if command -v ufw >/dev/null; then inspect_ufw; fi
-  for given in "$@"; do
-    for address in $(getent ahosts "$given" | cut -d' ' -f1 | uniq); do
-      echo "route $given $address $(ip -o route get "$address" 2>/dev/null || true)"
-    done
-  done
+  print_routes "$@"
   read_record | sed 's/^/recorded /'
+  ;;
+routes)
+  print_routes "$@"
   ;;
 # bound-udp: prints the UDP ports that a process has bound.
 bound-udp)

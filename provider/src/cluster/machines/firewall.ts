@@ -5,6 +5,7 @@ import {
   type FirewallFacts,
   type FirewallRule,
   type RecordedRule,
+  type Route,
 } from "../../model/firewall";
 import type { Host } from "../../ssh/exec";
 import { execScript, outputOf } from "./scripts";
@@ -26,6 +27,11 @@ const wordsOf = ({ port, place, zone }: FirewallRule): string[] => [port, place,
 /** @param addresses the addresses and host names to which the routes are needed */
 export async function inspectFirewall(host: Host, addresses: readonly string[]): Promise<FirewallFacts> {
   return parseFirewallFacts(await run(host, "inspect the firewall", ["inspect", ...new Set(addresses)], true));
+}
+
+/** Returns the routes to these addresses and host names. It does not ask the firewalls. */
+export async function findRoutes(host: Host, addresses: readonly string[]): Promise<readonly Route[]> {
+  return parseFirewallFacts(await run(host, "read the routes", ["routes", ...new Set(addresses)], true)).routes;
 }
 
 /** Returns the rules that were added for this cluster, or for any. It does not ask the firewalls. */

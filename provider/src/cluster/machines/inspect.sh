@@ -64,6 +64,16 @@ fi
 if [ -f $state/pending ]; then echo "pending $(cat $state/pending)"; fi
 if [ -f $state/unnamed ]; then sed 's/^/unnamed /' $state/unnamed; fi
 
+rules=/var/lib/pulumi-pacemaker/ports/started.nft
+if [ -f $rules ]; then
+  echo "port-rules $(base64 -w0 <$rules)"
+  if systemctl is-enabled --quiet pulumi-pacemaker-ports && systemctl is-active --quiet pulumi-pacemaker-ports &&
+    nft list table inet pulumi_pacemaker_ports >/dev/null 2>&1; then
+    echo "keeps-port-rules yes"
+  fi
+fi
+if [ -s /etc/needrestart/conf.d/pulumi-pacemaker.conf ]; then echo "restart-exclusions yes"; fi
+
 for unit in corosync pacemaker corosync-qdevice sbd pacemaker_remote pulumi-pacemaker-rejoin; do
   if systemctl is-active --quiet $unit; then echo "active $unit"; fi
   for link in /etc/systemd/system/*.wants/"$unit.service" /etc/systemd/system/*.requires/"$unit.service"; do

@@ -167,7 +167,10 @@ maintain)
   ;;
 # prevail: makes the CIB of this node's partition win when the partitions meet.
 prevail)
-  cibadmin --modify --xml-text '<cib admin_epoch="admin_epoch++"/>'
+  # Pacemaker's own "admin_epoch++" stops at 1,000,000, and a cluster with a gate has more.
+  cibadmin --query --xpath /cib --no-children >"$temporary/root"
+  epoch=$(sed -n 's/.* admin_epoch="\([0-9]*\)".*/\1/p' "$temporary/root")
+  cibadmin --modify --xml-text "<cib admin_epoch=\"$((epoch + 1))\"/>"
   ;;
 begin)
   set_pending "$1"
@@ -243,6 +246,8 @@ destroy)
   lock
   if command -v pcs >/dev/null; then pcs cluster destroy >&2; fi
   systemctl disable corosync-qdevice 2>/dev/null || true
+  # pcs keeps its tokens, with which the former nodes would control the next cluster of this machine.
+  rm -f /var/lib/pcsd/known-hosts /var/lib/pcsd/pcs_users.conf
   rm -rf $state $conf.pulumi-old /etc/systemd/system/sbd.service.d/pulumi-softdog.conf
   rm -f /etc/systemd/system/pulumi-pacemaker-rejoin.service /etc/systemd/system/sbd.service.wants/pulumi-pacemaker-rejoin.service
   rmdir /var/lib/pulumi-pacemaker 2>/dev/null || true

@@ -16,6 +16,7 @@ import { postfixSetupScript, type PostfixSetup } from "../../postfix/sync";
 import { pythonCommand } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
 import { scaleLimit, type TimeoutScale } from "../../common/timeoutFactor";
+import { listRestartableCommand } from "../rules/needrestart";
 import { parseListeners, showListenersCommand } from "../servers/listeners";
 import type { ExecResult } from "../../ssh/exec";
 
@@ -116,6 +117,7 @@ export function buildInspectionScript(targets: InspectionTargets, scale: Timeout
     addresses: { argv: showAddressesCommand },
     pacemaker: { argv: ["pacemakerd", "--version"] },
     agents: { argv: ["sha256sum", "--", ...new Set(agents.values())] },
+    needrestart: { argv: listRestartableCommand(units) },
     ...(units.length > 0 && { units: { argv: ["/bin/sh", "-c", showUnitsScript, "units", ...units] } }),
     ...jobsFor(units, "unit", (unit) => ({ argv: ["systemctl", "cat", "--", unit] })),
     ...jobsFor(addresses, "route", (ip) => ({
@@ -150,7 +152,9 @@ export function parseNodeSnapshot(targets: InspectionTargets, results: JobResult
     const result = results[name];
     return result?.code === 0 ? result.stdout : undefined;
   };
+  const restartableUnits = stdoutOf("needrestart")?.match(/\S+/g);
   return {
+    ...(restartableUnits && { restartableUnits }),
     units: parseUnits(stdoutOf("units") ?? ""),
     addresses: parseAddresses(stdoutOf("addresses") ?? "[]"),
     routed: new Set(addresses.filter((ip) => hasDirectRoute(stdoutOf(`route ${ip}`) ?? "[]"))),

@@ -1,6 +1,6 @@
 /** Brings the machines of a Cluster to the declared state. Each run starts from what it finds, and so finishes a killed one. */
 import { allFinished, runAction } from "../../cluster/machines/scripts";
-import type { CorosyncConf } from "../../model/corosync/conf";
+import { CorosyncConf } from "../../model/corosync/conf";
 import type { ClusterRecord, Credentials, PlannedNode } from "../../plan/formation/spec";
 import type { Step } from "../../plan/formation/steps";
 import { markUnnamedAddresses } from "./addresses";
@@ -10,18 +10,21 @@ import { releaseFormerDevice } from "./deviceClaim";
 import { openPorts, shareFirewallChoice } from "./firewall";
 import { forgetNode } from "./forget";
 import { formCluster, randomCredentials, randomPassword } from "./form";
-import { resolveInstalls, runInstalls } from "./installs";
+import { resolveInstalls, runInstalls, splitInstalls } from "./installs";
 import { joinNode } from "./join";
 import { cancelDrain, removeNode } from "./leave";
+import { logOutRemovedNodes } from "./logOut";
 import { prepareChange, type Preparation } from "./prepare";
 import { connectDevice, removeDevice } from "./quorumDevice";
 import { followWithPcs, readdressCluster } from "./readdress";
 import { formerAndPlannedNodes, recordCluster } from "./record";
 import { needsRecovery, recoverCluster } from "./recover";
 import { leaveMaintenance, restartWithConf, writeForRestart } from "./restart";
+import { beginSafeguards, finishSafeguards } from "./safeguards";
 import {
   devicePackage,
   findBlockingFailure,
+  isOwnCluster,
   memberMachines,
   surveyCluster,
   type ClusterRequest,
@@ -56,11 +59,14 @@ export async function convergeCluster(request: ClusterRequest): Promise<ClusterR
   const isCreated = (): boolean => !survey.conf || survey.isOwned || request.record?.isCreated === true;
   const formerConf = survey.conf;
   try {
+    const [rulePackages, otherPackages] = splitInstalls(installs);
+    await runInstalls(survey, rulePackages);
+    if (installs.size > 0) await beginSafeguards(survey, preparation.firewalls.safeguards);
     if (preparation.isReaddressing) {
       await openPorts(survey, preparation.firewalls);
       await readdressCluster(toLiveCluster(survey, survey.conf!), preparation.steps[0]!.conf);
     }
-    if (installs.size > 0) await runInstalls(survey, installs);
+    await runInstalls(survey, otherPackages);
     if (installs.size > 0 || preparation.isReaddressing) {
       // That takes minutes, in which nodes may have come and gone. Some checks also need the packages.
       const after = await surveyForChange(request, survey);
@@ -76,8 +82,9 @@ export async function convergeCluster(request: ClusterRequest): Promise<ClusterR
     await ensureRejoinWait(cluster);
     await shareFirewallChoice(survey, cluster.members.values());
     await closeUnusedPorts(survey, cluster.conf, preparation.nodes);
+    await finishSafeguards(survey, preparation.firewalls.safeguards, cluster.members);
     const record = await recordCluster(cluster, preparation);
-    return { ...record, isCreated: isCreated(), credentials };
+    return { ...record, isCreated: isCreated(), hasSafeguards: isOwnCluster(survey), credentials };
   } catch (error) {
     throw new UnfinishedClusterError(error, {
       ...request.record,
@@ -158,6 +165,7 @@ async function finishInterruptedSteps(cluster: LiveCluster, nodes: readonly Plan
     const machine = cluster.members.get(name);
     if (machine?.facts.pending === "leave") await cancelDrain(cluster, name, machine);
   }
+  await logOutMissedNodes(cluster);
   const isOutOfStep = [...cluster.members.values()].some(
     ({ facts: { conf, pending } }) => conf !== cluster.conf.text || pending === "form" || pending === "reload",
   );
@@ -165,6 +173,17 @@ async function finishInterruptedSteps(cluster: LiveCluster, nodes: readonly Plan
   // A node may have been removed from corosync.conf only.
   for (const { name } of cluster.survey.record?.nodes ?? [])
     if (!cluster.conf.node(name)) await forgetNode(cluster, name);
+}
+
+/** Covers a node that was removed by hand, and one whose removal a member has missed, because that member was down. */
+async function logOutMissedNodes(cluster: LiveCluster): Promise<void> {
+  const { survey, conf, members } = cluster;
+  const listed = [...members.values()].flatMap(({ facts }) => new CorosyncConf(facts.conf!).nodes);
+  const removed = [...listed, ...(survey.record?.nodes ?? [])]
+    .map(({ name }) => name)
+    .filter((name) => !conf.node(name));
+  const isReplaced = listed.some(({ name, addresses }) => conf.node(name)?.addresses.join() !== addresses.join());
+  if (removed.length > 0 || isReplaced) await logOutRemovedNodes(cluster, removed);
 }
 
 function runStep(

@@ -5,6 +5,7 @@ import { readPartitionStatus } from "../../cluster/nodes/nodeSet";
 import { refusedChange } from "../../common/errors";
 import { closeAllPorts, warnOfOpenPorts } from "./closePorts";
 import { releaseFormerDevice } from "./deviceClaim";
+import { endSafeguards } from "./safeguards";
 import { findLostCluster, surveyCluster, type ClusterRequest, type Survey } from "./survey";
 
 /** @throws PacemakerError (conflict) if the cluster still has resources, or nodes that the state does not know. */
@@ -32,7 +33,9 @@ export async function destroyCluster(request: ClusterRequest): Promise<void> {
     if (configured.some(({ facts }) => facts.activeUnits.has("sbd")))
       await runActionOnAll(configured, ["stop", "pacemaker"]);
     await runActionOnAll(configured, ["destroy"]);
-  } else if (configured.length + survey.foreign.size > 0) return leave();
+  }
+  await endSafeguards(survey, [...survey.machines.values()]);
+  if (!survey.isOwned && configured.length + survey.foreign.size > 0) return leave();
   await releaseFormerDevice(survey);
   await closeAllPorts(request, survey);
   if (errors.length > 0)

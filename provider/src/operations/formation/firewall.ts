@@ -1,4 +1,4 @@
-/** Opens the ports of a Cluster that has `openFirewall`. closePorts.ts closes them. */
+/** Lets the nodes of a change through the firewalls. closePorts.ts closes the ports that `openFirewall` has opened. */
 import { inspectFirewall, noteOpenFirewall, openRule, shareRule } from "../../cluster/machines/firewall";
 import { checkPorts, pcsdPort, type ClosedPort, type PortCheck } from "../../cluster/machines/ports";
 import { allFinished, type Machine } from "../../cluster/machines/scripts";
@@ -15,7 +15,8 @@ import {
 } from "../../model/firewall";
 import type { PlannedNode } from "../../plan/formation/spec";
 import type { Step } from "../../plan/formation/steps";
-import { declaredDevice, memberMachines, type Survey } from "./survey";
+import { beginSafeguards, planSafeguards, portsClosedByRules, type SafeguardPlan } from "./safeguards";
+import { answeringNodes, declaredDevice, type Survey } from "./survey";
 
 /** What has to change in the firewalls of one machine. */
 export interface Opening {
@@ -29,6 +30,8 @@ export interface Opening {
 
 export interface FirewallPlan {
   readonly openings: readonly Opening[];
+  /** Undefined for an adopted cluster. */
+  readonly safeguards?: SafeguardPlan | undefined;
   /** The check that follows the opening. */
   readonly check: PortCheck;
 }
@@ -64,20 +67,16 @@ export async function findOpenings(
   nodes: readonly PlannedNode[],
   steps: readonly Step[],
 ): Promise<Opening[]> {
-  const { spec, conf, machines, deviceMachine } = survey;
+  const { spec, conf, deviceMachine } = survey;
   if (!spec.openFirewall) return [];
   // A node may join before the port changes, and one that leaves may first restart with the new port.
   const layouts: Layout[] = [
     ...steps.filter(({ kind }) => kind === "join" || kind === "restart").map((step) => step.conf),
     steps.at(-1)?.conf ?? conf ?? { nodes, options: declaredOptions(spec) },
   ];
-  const answering = new Map([
-    ...memberMachines(survey),
-    ...nodes.flatMap(({ name, host }) => (machines.has(host) ? [[name, machines.get(host)!] as const] : [])),
-  ]);
   const deviceAddress = declaredDevice(spec)?.address;
   const inspected = await allFinished(
-    [...answering].map(async ([node, machine]) => {
+    [...answeringNodes(survey, nodes)].map(async ([node, machine]) => {
       const traffic = layouts.flatMap((layout) => trafficTo(node, layout));
       const addresses = traffic.flatMap(({ senders }) => senders).concat(deviceAddress ?? []);
       return { node, machine, traffic, facts: await inspectFirewall(machine.host, addresses) };
@@ -134,24 +133,30 @@ export async function planFirewalls(
     listedNodes: steps.flatMap(({ kind, conf }) => (kind === "join" ? conf.nodes : [])),
     opensFirewall: survey.spec.openFirewall,
   };
-  await checkPorts(check, closedPorts(openings));
-  return { openings, check };
+  const plan = { openings, safeguards: await planSafeguards(survey, nodes, steps), check };
+  await checkPorts(check, closedPorts(plan));
+  return plan;
 }
 
-const closedPorts = (openings: readonly Opening[]): ClosedPort[] =>
-  openings.flatMap(({ node, missing }) =>
+const closedPorts = ({ openings, safeguards }: FirewallPlan): ClosedPort[] => [
+  ...openings.flatMap(({ node, missing }) =>
     missing.filter(({ place }) => place !== "permanent").map(({ port }) => ({ node, port })),
-  );
+  ),
+  ...portsClosedByRules(safeguards),
+];
 
 /** @throws PacemakerError (conflict) if a path is still blocked. The rules then stay, and are recorded. */
-export async function openPorts({ spec }: Survey, { openings, check }: FirewallPlan): Promise<void> {
+export async function openPorts(survey: Survey, plan: FirewallPlan): Promise<void> {
+  const { spec } = survey;
+  const { openings, safeguards, check } = plan;
+  await beginSafeguards(survey, safeguards);
   await allFinished(
     openings.map(async ({ machine: { host }, missing, shared }) => {
       for (const rule of shared) await shareRule(host, rule, spec.clusterName);
       for (const rule of missing) await openRule(host, rule, spec.clusterName);
     }),
   );
-  if (closedPorts(openings).length > 0) await checkPorts(check);
+  if (closedPorts(plan).length > 0) await checkPorts(check);
 }
 
 /** Lets a ReplicatedDisk on these nodes follow `openFirewall`. */

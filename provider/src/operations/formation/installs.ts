@@ -10,9 +10,9 @@ import {
 import { allFinished, inspectMachine, type Machine } from "../../cluster/machines/scripts";
 import { holdSbd } from "../../cluster/machines/watchdog";
 import { PacemakerError } from "../../common/errors";
-import { stackPackages } from "../../model/machine";
+import { familyOf, portRulePackages, stackPackages } from "../../model/machine";
 import type { PlannedNode } from "../../plan/formation/spec";
-import { devicePackage, deviceServerPackage, type Survey } from "./survey";
+import { devicePackage, deviceServerPackage, isOwnCluster, type Survey } from "./survey";
 
 /** By machine: the packages to install. */
 type Installs = ReadonlyMap<Machine, readonly string[]>;
@@ -32,10 +32,11 @@ const stackSources: readonly string[] = [
 ];
 
 export function planInstalls(
-  { spec, machines, deviceMachine }: Survey,
+  survey: Survey,
   nodes: readonly PlannedNode[],
   joining: readonly PlannedNode[],
 ): Map<Machine, string[]> {
+  const { spec, machines, deviceMachine } = survey;
   const wanted = nodes.flatMap((node): [Machine, string[]][] => {
     const machine = machines.get(node.host);
     if (!machine) return [];
@@ -44,6 +45,7 @@ export function planInstalls(
       ...(spec.quorumDevice ? [devicePackage] : []),
       ...(spec.watchdog ? ["sbd"] : []),
       ...(spec.packages ?? []),
+      ...(isOwnCluster(survey) ? portRulePackages(familyOf(machine.facts)) : []),
     ];
     return [[machine, packages]];
   });
@@ -91,6 +93,18 @@ export async function resolveInstalls(survey: Survey, installs: Installs): Promi
     }),
   );
   return new Map(resolved);
+}
+
+/** Returns the packages of the port rules, and the others. Debian starts a daemon when it installs it, so those come first. */
+export function splitInstalls(installs: Installs): [forRules: Installs, others: Installs] {
+  const select = (isForRules: boolean): Installs =>
+    new Map(
+      [...installs].map(([machine, packages]) => [
+        machine,
+        packages.filter((name) => portRulePackages(familyOf(machine.facts)).includes(name) === isForRules),
+      ]),
+    );
+  return [select(true), select(false)];
 }
 
 /** Installs what `resolveInstalls` has returned, on all machines at once. */

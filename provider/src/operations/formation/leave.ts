@@ -21,6 +21,7 @@ import { assertNoMailStranded, findSystemdUnitName } from "../../remotePostfix/s
 import { stopTimeoutSeconds } from "../stop";
 import { liveSession, reloadConf, type LiveCluster } from "./daemons";
 import { forgetNode } from "./forget";
+import { logOutRemovedNodes } from "./logOut";
 import { memberMachines, sessionOn, type Survey } from "./survey";
 import { assertSurvivorsKeepQuorum } from "./survivors";
 
@@ -117,6 +118,7 @@ export async function removeNode(
   cluster.running.delete(node);
   if (machine && isOnline) await drain(cluster, node, machine, conf);
   if (machine) await runAction(machine, ["destroy"]);
+  await logOutRemovedNodes(cluster, [node]);
   await reloadConf(cluster, conf);
   await forgetNode(cluster, node);
 }

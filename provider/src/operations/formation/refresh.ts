@@ -9,6 +9,7 @@ import { recordNodes } from "./record";
 import { withDeviceDrift } from "./deviceDrift";
 import { findDrift, findUndeclaredOptions, formatDrift } from "./drift";
 import { withFirewallDrift } from "./firewall";
+import { withSafeguardDrift } from "./safeguards";
 import { findLostCluster, memberMachines, sessionOn, surveyCluster, type ClusterRequest, type Survey } from "./survey";
 import { withRejoinDrift } from "./watchdog";
 
@@ -32,10 +33,11 @@ export async function refreshCluster(request: ClusterRequest): Promise<Refreshed
   if (failure) throw failure;
   if (!conf) return leftovers.size === 0 ? undefined : { record, drift: undefined, undeclaredOptions: undefined };
 
-  const drift = await withFirewallDrift(
+  const machineDrift = withDeviceDrift(survey, withRejoinDrift(survey, findDrift(survey, conf, record.nodes)));
+  const drift = await withSafeguardDrift(
     survey,
     record.nodes,
-    withDeviceDrift(survey, withRejoinDrift(survey, findDrift(survey, conf, record.nodes))),
+    await withFirewallDrift(survey, record.nodes, machineDrift),
   );
   const undeclared = findUndeclaredOptions(declaredOptions(spec), conf);
   const hasDrift = Object.keys(drift).length > 0;

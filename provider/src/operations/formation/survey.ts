@@ -8,7 +8,7 @@ import type { Connection } from "../../common/connection";
 import { ofAnyDistribution } from "../../common/distributions";
 import { PacemakerError } from "../../common/errors";
 import type { CorosyncDevice } from "../../model/corosync/conf";
-import { versionedPrograms } from "../../model/machine";
+import { portRulePackages, versionedPrograms } from "../../model/machine";
 import { chooseLocalAddress } from "../../plan/formation/checks";
 import { identifyCluster, type Identification } from "../../plan/formation/identify";
 import type { ClusterRecord, ClusterSpec, DeclaredDevice, PlannedNode, TrustedKeys } from "../../plan/formation/spec";
@@ -52,6 +52,7 @@ const packagesOfInterest = ({ packages = [] }: ClusterSpec): string[] =>
   namesToInspect([
     ...versionedPrograms,
     ...ofAnyDistribution(({ clusterPackages }) => clusterPackages),
+    ...ofAnyDistribution(portRulePackages),
     devicePackage,
     deviceServerPackage,
     "sbd",
@@ -211,6 +212,18 @@ export function memberMachines({ members, machines }: Survey): Map<string, Machi
   // A machine may be listed under a former host too. The declared hosts come first, and so have to be set last.
   return new Map([...members].reverse().map(([host, name]) => [name, machines.get(host)!] as const));
 }
+
+/** Returns the machines of the present and of the planned nodes that answer, by node name. */
+export function answeringNodes(survey: Survey, nodes: readonly PlannedNode[]): Map<string, Machine> {
+  const { machines } = survey;
+  return new Map([
+    ...memberMachines(survey),
+    ...nodes.flatMap(({ name, host }) => (machines.has(host) ? [[name, machines.get(host)!] as const] : [])),
+  ]);
+}
+
+/** Whether this resource has formed the cluster, or is about to. */
+export const isOwnCluster = ({ conf, isOwned }: Survey): boolean => !conf || isOwned;
 
 /** Returns a session for the cluster through these machines. */
 export function sessionOn({ session, spec, trustedKeys }: Survey, machines: Iterable<Machine>): ClusterSession {

@@ -2,6 +2,7 @@
 import type { Connection } from "../../common/connection";
 import type { DeviceOptions, OptionInputs } from "../../model/corosync/options";
 import type { Versions } from "../../model/machine";
+import type { AllowedSender } from "../../model/portRules";
 
 export interface DeclaredNode {
   host: string;
@@ -33,6 +34,7 @@ export interface ClusterSpec extends OptionInputs {
   startOnBoot: boolean;
   trustOnFirstUse: boolean;
   openFirewall?: boolean | undefined;
+  allowFrom?: AllowedSender[] | undefined;
   adopt?: "update" | undefined;
   strandedMail?: "leave" | undefined;
 }
@@ -65,6 +67,8 @@ export interface ClusterRecord {
   readonly trustedKeys: TrustedKeys;
   /** False for an adopted cluster. */
   readonly isCreated: boolean;
+  /** Whether the nodes were given the port rules and needrestart's exclusions. Undefined in a state from before those. */
+  readonly hasSafeguards?: boolean | undefined;
   readonly credentials?: Credentials | undefined;
   /** Undefined until the cluster has been formed or adopted. */
   readonly membershipId?: string | undefined;

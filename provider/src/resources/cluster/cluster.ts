@@ -16,6 +16,7 @@ import { describeOpenings } from "../../operations/formation/firewall";
 import { prepareChange, type Preparation } from "../../operations/formation/prepare";
 import { needsRecovery, planRecovery } from "../../operations/formation/recover";
 import { refreshCluster } from "../../operations/formation/refresh";
+import { describeSafeguards } from "../../operations/formation/safeguards";
 import {
   findBlockingFailure,
   surveyCluster,
@@ -103,7 +104,8 @@ export const cluster = define<Properties>()({
     if (fault) session.reporter.warnOnce(specOf(state).clusterName, `${fault.text}.`);
   },
 
-  isUnfinished: ({ pendingNodes, drift }) => pendingNodes !== undefined || drift !== undefined,
+  isUnfinished: ({ pendingNodes, drift, isCreated, hasSafeguards }) =>
+    pendingNodes !== undefined || drift !== undefined || (isCreated === true && hasSafeguards === undefined),
 
   async apply({ session, inputs, previous, urn }) {
     const request = toRequest(session, urn, inputs, previous);
@@ -171,6 +173,7 @@ function describeChange({ spec, conf, record }: Survey, { nodes, steps, installs
   const watchdog = declaredWatchdog(spec);
   return [
     ...[...installs].map(([{ host }, packages]) => `install ${packages.join(", ")} on ${host.address}`),
+    ...describeSafeguards(firewalls.safeguards),
     ...describeOpenings(firewalls),
     ...(conf ? [] : [`form a cluster of ${listed}`]),
     ...(watchdog && !conf ? [`fence by the watchdog ${describeWatchdog(watchdog)}`] : []),
@@ -179,5 +182,8 @@ function describeChange({ spec, conf, record }: Survey, { nodes, steps, installs
       ? ["remove expected_votes from corosync.conf, so that corosync counts the votes itself"]
       : []),
     ...steps.map(describeStep),
+    ...(steps.some(({ kind }) => kind === "remove")
+      ? ["give the nodes that stay new tokens for pcs, which logs every other machine out of their pcsd"]
+      : []),
   ];
 }

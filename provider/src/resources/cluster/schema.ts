@@ -29,6 +29,16 @@ const address = hostSchema.refine((value) => !isIP(value) || !isLoopback(value),
   error: "is a loopback address, which no other node can reach",
 });
 
+const network = text(`an IP address or a network, such as "192.0.2.15" or "2001:db8::/64"`, (value) => {
+  const [, first = "", prefix = "0"] = /^([\da-f.:]+)(?:\/(0|[1-9]\d*))?$/i.exec(value) ?? [];
+  return isIP(first) !== 0 && Number(prefix) <= (isIP(first) === 4 ? 32 : 128);
+});
+
+const port = z.custom<number>(
+  (value) => typeof value === "number" && Number.isInteger(value) && value >= 1 && value <= 65_535,
+  { error: (issue) => wrong(issue.input, "a port from 1 to 65535") },
+);
+
 const machineId = z.string().min(1, "must not be empty").optional();
 
 const watchdogDevice = text(`the path of a watchdog device, such as "/dev/watchdog1"`, (value) =>
@@ -112,6 +122,11 @@ const shape = inputsOf<ClusterArgs & { resourceId?: string }>()({
   trustOnFirstUse: flag.default(false),
   // It has no default, which would be a change for a state that lacks this input.
   openFirewall: flag.optional(),
+  allowFrom: z
+    .array(
+      z.strictObject({ address: network, ports: z.array(port).min(1, "must contain at least one port").optional() }),
+    )
+    .optional(),
   adopt: adopt.optional(),
   strandedMail: strandedMail.optional(),
 });

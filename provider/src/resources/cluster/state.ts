@@ -44,8 +44,8 @@ export const specOf = (properties: object): ClusterSpec =>
 export function recordOf(state: object | undefined): ClusterRecord | undefined {
   const stored = state as StoredOutputs | undefined;
   if (!stored?.declared) return undefined;
-  const { nodes, trustedKeys, isCreated, credentials, pendingNodes, attemptedOptions } = stored;
+  const { nodes, trustedKeys, isCreated, hasSafeguards, credentials, pendingNodes, attemptedOptions } = stored;
   const { membershipId: id } = stored.connection;
   const membershipId = id === pendingMembership ? undefined : id;
-  return { nodes, trustedKeys, isCreated, credentials, pendingNodes, attemptedOptions, membershipId };
+  return { nodes, trustedKeys, isCreated, hasSafeguards, credentials, pendingNodes, attemptedOptions, membershipId };
 }
