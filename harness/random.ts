@@ -38,3 +38,8 @@ export class Random {
       .map(({ one }) => one);
   }
 }
+
+/** Returns the item at a position of a deck, which is shuffled again each time that it is used up. */
+export function fromDeck<Item>(seed: number, name: string, items: readonly Item[], position: number): Item {
+  return new Random(seed, name, Math.floor(position / items.length)).shuffle(items)[position % items.length]!;
+}

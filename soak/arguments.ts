@@ -7,7 +7,7 @@ import { faultKinds, type FaultKind } from "./chaos/faults";
 export const parts = ["chaos", "properties", "preview", "mail", "gateway", "corosync", "machines"] as const;
 export type Part = (typeof parts)[number];
 
-const mailKinds = ["network", "delivery", "changes", "intake", "operations", "splits"] as const;
+const mailKinds = ["network", "delivery", "changes", "refusals", "intake", "operations", "splits"] as const;
 
 export interface SoakOptions {
   readonly help: boolean;
@@ -48,6 +48,8 @@ mail         composes configurations of Postfix and draws faults from them, cold
              a port, a route or an address that fails. A client behind a router must be served whenever a node could do so.
              Its rounds of changes draw settings that only work together, and change them under numbered mail. No client may
              see an error, and each message must reach a next hop of the old or the new configuration.
+             Its rounds of refusals draw next hops that refuse a node, a login or a recipient, with moves, power cuts and blips
+             of a link under systemd-networkd. Each accepted message must be delivered, or returned because of its recipient.
              Its operations rounds follow the production guide, and draw routine steps and an outage. If the alerts or the
              check then claim a standby, a client must be served after a power cut of the active node. Its splits rounds draw
              splits, stalls, power cuts, boots and updates for a stack with "waitForQuorum: false". Mail must be taken whenever
@@ -65,7 +67,7 @@ scenarios    runs the test files of soak/scenarios, which are too long or too he
   --from K       the first round: with --rounds 1, only that round is repeated (1)
   --suite NAME   bookworm or trixie (bookworm; preview, gateway, machines, mail without operations: both)
   --standby KIND mail, gateway: only cold or only hot (both)
-  --only KIND    mail: only the network, delivery, changes, intake, operations or splits rounds (the first four)
+  --only KIND    mail: only the network, delivery, changes, refusals, intake, operations or splits rounds (the first five)
   --nodes N      mail with --only splits: 2 or 3 nodes (both)
   --messages N   gateway: the minimum number of messages for each fault (200)
   --path PATH    properties: the path that fast-check printed for a failed case
@@ -111,7 +113,7 @@ export function parseArguments(words: readonly string[]): SoakOptions {
     throw new Error(`--standby takes cold or hot, not "${values.standby}".`);
   const only = mailKinds.find((name) => name === values.only);
   if (values.only !== undefined && !only)
-    throw new Error(`--only takes network, delivery, changes, intake, operations or splits, not "${values.only}".`);
+    throw new Error(`--only takes one of ${mailKinds.join(", ")}, not "${values.only}".`);
   const sizes = [2, 3].filter((size) => String(size) === (values.nodes ?? String(size)));
   if (sizes.length === 0) throw new Error(`--nodes takes 2 or 3, not "${values.nodes}".`);
   if (values.nodes !== undefined && only !== "splits") throw new Error("--nodes needs --only splits.");

@@ -22,6 +22,7 @@ import { changeRounds } from "./mail/changes/run";
 import { deliveryRounds } from "./mail/delivery/run";
 import { intakeRounds } from "./mail/intake/run";
 import { networkRounds } from "./mail/network/run";
+import { refusalRounds } from "./mail/refusals/run";
 import { machineRounds } from "./machines/run";
 import { columns, mailThroughFailovers, row } from "./gateway/run";
 import { tally } from "./preview/verdict";
@@ -160,7 +161,13 @@ const mailRows: string[][] = [];
 
 /** The intake rounds come last, because they leave the queue on a file system that a power cut empties. */
 async function mailRounds(lab: Lab, options: SoakOptions): Promise<number> {
-  const rounds = { network: networkRounds, delivery: deliveryRounds, changes: changeRounds, intake: intakeRounds };
+  const rounds = {
+    network: networkRounds,
+    delivery: deliveryRounds,
+    changes: changeRounds,
+    refusals: refusalRounds,
+    intake: intakeRounds,
+  };
   let code = 0;
   for (const kind of options.mailKinds)
     if (kind !== "operations" && kind !== "splits") code = (await rounds[kind](lab, options, say)) || code;

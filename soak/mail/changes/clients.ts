@@ -21,10 +21,19 @@ export interface Clients {
   stop(): Promise<void>;
 }
 
+interface Pace {
+  /** The time between two messages of a client. */
+  readonly pauseSeconds?: number;
+  /** How long a client waits for a reply. */
+  readonly patienceSeconds?: number;
+}
+
 const newPrefix = (): string => randomBytes(4).toString("hex");
 
-export function startClients(lab: Lab, envelopes: readonly Envelope[]): Clients {
-  const script = startScript(lab, "clients.py", [lab.floatingAddress, newPrefix(), JSON.stringify(envelopes)]);
+export function startClients(lab: Lab, envelopes: readonly Envelope[], pace: Pace = {}): Clients {
+  const { pauseSeconds = 0.2, patienceSeconds = 60 } = pace;
+  const args = [lab.floatingAddress, newPrefix(), JSON.stringify(envelopes), pauseSeconds, patienceSeconds];
+  const script = startScript(lab, "clients.py", args.map(String));
   return { attempts: () => script.lines.map((line) => JSON.parse(line) as Attempt), stop: () => script.stop() };
 }
 

@@ -1,6 +1,6 @@
 /** Draws the rounds of changes. Each round begins with the configuration that the one before has left. */
 import { standbys, type Standby } from "../../../harness/postfix/standby";
-import { Random } from "../../../harness/random";
+import { fromDeck, Random } from "../../../harness/random";
 import { pairs, type Pair, type Side } from "./pairs";
 
 export const ways = ["a rollout", "a rollback", "a killed run", "a node that catches up"] as const;
@@ -23,11 +23,6 @@ export interface Round {
 
 /** A change of the standby restarts the stack, so each kind stays for some rounds. */
 const roundsPerStandby = 5;
-
-/** Returns the item at a position of a deck, which is shuffled again each time that it is used up. */
-function fromDeck<Item>(seed: number, name: string, items: readonly Item[], position: number): Item {
-  return new Random(seed, name, Math.floor(position / items.length)).shuffle(items)[position % items.length]!;
-}
 
 /** Returns the rounds from the first to `last`. */
 export function drawRounds(seed: number, last: number, allowed: readonly Standby[] = standbys): Round[] {

@@ -29,7 +29,7 @@ async function mailFlows(clients: Clients, hops: Hops): Promise<void> {
   await eventually("ten new messages to reach a next hop", look, deliverySeconds);
 }
 
-async function hasQueuedMail(lab: Lab): Promise<boolean> {
+export async function hasQueuedMail(lab: Lab): Promise<boolean> {
   const files = await onEveryNode(
     lab,
     "cd /var/spool/postfix; find maildrop incoming active deferred hold -type f || :",

@@ -5,7 +5,7 @@ import { addressLeaves, addressNode, sh } from "../../../harness/postfix/stack";
 import type { Standby } from "../../../harness/postfix/standby";
 import type { Random } from "../../../harness/random";
 import type { Lab } from "../../../lab";
-import type { SelectiveRelay } from "./relay";
+import type { SelectiveRelay } from "../../../harness/mail/selectiveRelay";
 
 export interface Differences {
   /** What the relay does with each source address but that of the active node. */

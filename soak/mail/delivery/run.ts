@@ -23,7 +23,7 @@ import {
   repair,
 } from "./differences";
 import { awaitArrival, awaitArrivalOrReport, type Verdict } from "./judge";
-import { startSelectiveRelay } from "./relay";
+import { startSelectiveRelay } from "../../../harness/mail/selectiveRelay";
 
 type Log = (line: string) => void;
 

@@ -10,7 +10,7 @@ import { execOnNode, labDown, labUp, type Lab, type LabOptions, type Log } from 
 import { leaderOf } from "../../../lab/cgroups";
 import { nodePaths } from "../../../lab/paths";
 import { families, serviceFloatingAddress } from "../../../lab/serviceNetwork";
-import { startSelectiveRelay } from "../delivery/relay";
+import { startSelectiveRelay } from "../../../harness/mail/selectiveRelay";
 import type { Relay } from "../../../harness/mail/relay";
 import type { Revisions } from "./judge";
 import type { System } from "./plan";
