@@ -107,6 +107,18 @@ for (const suite of bothSuites("bookworm"))
       await sh(lab, node, "postconf -X smtp_bind_address smtp_bind_address6; postfix reload");
     });
 
+    await t.test("is the floating one if a route names that", async (t) => {
+      const route = `${remoteClientAddress(4)} via ${gatewayAddress(4)} src ${serviceFloatingAddress(4)}`;
+      await ipOn(lab, node, `route add ${route}`);
+      t.after(() => ipOn(lab, node, `route delete ${route}`));
+      await eventually(
+        "the rule for IPv4 to go",
+        async () => !(await sh(lab, node, "nft list ruleset")).includes(own(4)) || undefined,
+        60,
+      );
+      assert.deepEqual(await sourcesOf(node), [own(4), serviceFloatingAddress(4), own(6), own(6)]);
+    });
+
     await t.test("is the node's own after a move", async () => {
       await sh(lab, node, `crm_resource --ban --resource smtp_ip --node ${node}`);
       node = await addressLeaves(lab, node);
