@@ -6,8 +6,7 @@ const config = new pulumi.Config();
 
 // The hosts come from the stack's `pacemaker:connection`. examples/from-scratch has the reasons for the timeouts.
 const { connection } = new pacemaker.Cluster("mail", {
-  trustOnFirstUse: true,
-  packages: ["postfix", "nftables"],
+  packages: ["postfix"],
   totem: { token: 600, token_coefficient: 0, token_retransmits_before_loss_const: 3 },
   transport: { links: [{ ping_interval: 250, ping_timeout: 2000 }] },
 });

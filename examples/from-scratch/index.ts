@@ -11,11 +11,13 @@ const fast = kind === "gate" ? withoutQuorum : config.getBoolean("fastTakeover")
 const packages = config.getObject<string[]>("packages") ?? [];
 const main = config.getObject<Record<string, string>>("postfix");
 const tls = config.getSecretObject<{ key: string; cert: string }>("tls");
+const monitoringHost = config.get("monitoringHost");
 
 // The hosts come from `pacemaker:connection`. A program that creates the machines passes their addresses instead.
 const cluster = new pacemaker.Cluster("mail", {
-  trustOnFirstUse: true,
-  packages: ["postfix", "nftables", ...[device?.package ?? [], device?.tool ?? []].flat(), ...packages],
+  packages: ["postfix", ...[device?.package ?? [], device?.tool ?? []].flat(), ...packages],
+  // The monitoring host reads the HA cluster exporter.
+  allowFrom: monitoringHost ? [{ address: monitoringHost, ports: [9664] }] : undefined,
   watchdog,
   ...fast?.cluster,
 });

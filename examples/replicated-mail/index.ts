@@ -6,14 +6,16 @@ const packages = config.getObject<string[]>("packages") ?? [];
 const main = config.getObject<Record<string, string>>("postfix");
 const nodes = config.getObject<pacemaker.ClusterHostArgs[]>("nodes");
 const tls = config.getSecretObject<{ key: string; cert: string }>("tls");
+const monitoringHost = config.get("monitoringHost");
 
 // The two nodes come from `pacemaker:connection`. The third machine has the same login.
 const login = new pulumi.Config("pacemaker").requireSecretObject<pacemaker.Connection>("connection");
 
 const cluster = new pacemaker.Cluster("mail", {
-  trustOnFirstUse: true,
   nodes,
-  packages: ["postfix", "drbd-utils", "nftables", ...packages],
+  packages: ["postfix", "drbd-utils", ...packages],
+  // The monitoring host reads the HA cluster exporter.
+  allowFrom: monitoringHost ? [{ address: monitoringHost, ports: [9664] }] : undefined,
   quorumDevice: {
     connection: { hosts: [config.require("quorumDevice")], privateKey: login.privateKey },
     // The watchdog's timeout follows these, and is 8 s instead of 35 s.

@@ -1,7 +1,8 @@
 /** What must be true of an example from its first `up` to its `destroy`: its own files, configured by the stack. */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { join } from "node:path";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import type { Lab } from "../../lab";
 import { REPO } from "../places";
 import {
@@ -57,6 +58,21 @@ export async function exampleProject(
   const { plain, secret } = configuredConnection(lab);
   await project.configure({ ...config, ...plain }, { ...secrets, ...secret });
   return project;
+}
+
+/** Makes the project know a host by this key, as a login with ssh does. */
+export function trustHostKey({ env }: Project, address: string, key: string): void {
+  const file = join(env.HOME!, ".ssh/known_hosts");
+  const lines = existsSync(file) ? readFileSync(file, "utf8").split("\n") : [];
+  const others = lines.filter((line) => line !== "" && !line.startsWith(`${address} `));
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, [...others, `${address} ${key}`, ""].join("\n"));
+}
+
+/** Replaces the project's pinned keys by entries in known_hosts, which the guide uses, for all machines of the lab. */
+export async function useKnownHosts(project: Project): Promise<void> {
+  succeeded(await project.pulumi(["config", "rm", "--path", "pacemaker:connection.hostKeys"]));
+  for (const [address, key] of Object.entries(project.lab.hostKeys)) trustHostKey(project, address, key);
 }
 
 /**

@@ -3,7 +3,7 @@ import type { TestContext } from "node:test";
 import type { Lab } from "../../lab";
 import { succeeded, type Project } from "../cluster";
 import { offerPackages } from "../cluster/packages";
-import { exampleProject } from "../examples/life";
+import { exampleProject, useKnownHosts } from "../examples/life";
 import { bmcAddress, bmcLogin, Bmcs, type BmcProtocol } from "../fencing/bmcs";
 import { update } from "../machines/project";
 import { relayHost } from "../mail/relay";
@@ -20,8 +20,7 @@ export async function guideProject(t: TestContext, lab: Lab, settings: Settings 
     ...settings,
   };
   const project = await exampleProject(t, lab, { folder: "from-scratch", config });
-  // The example trusts each host key at the first contact.
-  succeeded(await project.pulumi(["config", "rm", "--path", "pacemaker:connection.hostKeys"]));
+  await useKnownHosts(project);
   return project;
 }
 

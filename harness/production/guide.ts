@@ -108,13 +108,23 @@ export class Guide {
     await run(pathOn(this.lab, adminHost, "root/mail"), "sh", "-ec", script + this.take("Make the project"));
   }
 
+  /** Follows the section "Trust the host keys" for the third machine too, which a test may add. */
+  async trustHostKeys(): Promise<void> {
+    const [show, logIn] = [this.take("Trust the host keys"), this.take("Trust the host keys")];
+    for (const { name, address } of this.lab.nodes.filter((node) => nodes.includes(node.name))) {
+      const [fingerprint] = /SHA256:\S+/.exec(await runOn(this.lab, name, show))!;
+      const paste = `printf '#!/bin/sh\\necho ${fingerprint}\\n' >~/paste; chmod +x ~/paste
+        export SSH_ASKPASS=~/paste SSH_ASKPASS_REQUIRE=force`;
+      await runOn(this.lab, adminHost, `${paste}\n${logIn.replace("192.0.2.11", address)}`);
+    }
+  }
+
   private fillIn(block: string): string {
     const ours = this.lab.nodes.filter(({ name }) => this.nodes.includes(name));
     const targets = JSON.stringify(ours.map(({ address }) => `${address}:9664`));
     const nameTargets = `sed -i '/:9664/s/\\[.*\\]/${targets}/' /etc/prometheus/prometheus.yml`;
     return replacements
       .reduce((text, [from, to]) => text.replaceAll(from, to), block)
-      .replace("192.0.2.11, 192.0.2.12", ours.map(({ address }) => address).join(", "))
       .replace("promtool check", `${nameTargets}; $&`);
   }
 }

@@ -103,6 +103,7 @@ export async function configure(stack: Stack, signal: AbortSignal): Promise<void
     `cidrNetmask=${lab.cidrNetmask}`,
     `pacemaker:connection.user=${lab.user}`,
     ...lab.hosts.map((host, index) => `pacemaker:connection.hosts[${index}]=${host}`),
+    ...lab.hosts.map((host) => `pacemaker:connection.hostKeys["${host}"]=${lab.hostKeys[host]!}`),
     ...(lab.stage === "bare" ? ["waitForQuorum=false"] : []),
   ];
   const stackOption = ["--stack", stackName];

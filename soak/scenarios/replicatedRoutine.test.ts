@@ -9,6 +9,7 @@ import { testLabName } from "../../harness/cluster/labs";
 import { Prober } from "../../harness/cluster/prober";
 import { oursIn } from "../../harness/commands/command";
 import { blockOf, onAdminHost } from "../../harness/commands/manual";
+import { trustHostKey } from "../../harness/examples/life";
 import { replicatedMailProject } from "../../harness/machines/example";
 import { sendMessages, startTraffic, useRelay } from "../../harness/machines/mail";
 import { clusterNodes, deviceNode, otherNode, query, waitOn, waitRedundant } from "../../harness/machines/observe";
@@ -160,7 +161,7 @@ test(`the routine of examples/replicated-mail (${suite})`, async (t) => {
   });
 
   await step("a new quorum host is reported, and is trusted only once it is declared", async () => {
-    await rebuildMachine(lab, deviceNode);
+    trustHostKey(project, lab.hosts[2]!, await rebuildMachine(lab, deviceNode));
     assert.match(await check(), /WARNING.*no vote.*pulumi up --refresh/);
     failedWith(await update(project, ["--refresh"]), "host key of the quorum device has changed", "quorumDevice: {");
     await onAdminHost(project, replaceBlock(2));
@@ -168,9 +169,10 @@ test(`the routine of examples/replicated-mail (${suite})`, async (t) => {
 
   await step("a new node", async (active) => {
     await query(lab, active, "pcs cluster stop");
-    await rebuildMachine(lab, active);
+    const key = await rebuildMachine(lab, active);
     await useRelay(lab, active);
     const { address } = lab.nodes.find((node) => node.name === active)!;
+    trustHostKey(project, address, key);
     await onAdminHost(project, replaceBlock(1).replace("192.0.2.12", address));
     await awaitOk();
     await moveTo(active);

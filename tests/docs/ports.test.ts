@@ -1,34 +1,17 @@
-/** tests/cluster/production/ports.ts tries these rules on the guide's machines. */
+/** tests/cluster/production/ports.ts tries the ports on the guide's machines. */
 import assert from "node:assert/strict";
-import test, { describe } from "node:test";
-import { pcsdPort } from "../../provider/src/cluster/machines/ports";
+import test from "node:test";
 import { read } from "./pages";
 
-const commands = read("docs/getting-started/production.md").match(/^ {4}.*$/gm) ?? [];
-const firstUpdate = commands.findIndex((command) => command.trim() === "pulumi up");
+const examples = ["examples/from-scratch/index.ts", "examples/replicated-mail/index.ts"];
 
-/** Whether a rule of nftables before the first update drops what comes to this port. */
-function isClosed(protocol: string, port: number): boolean {
-  const rule = new RegExp(`^ *${protocol} dport (.*) drop$`);
-  const ranges = commands.slice(0, firstUpdate).flatMap((line) => rule.exec(line)?.[1]?.match(/[\d-]+/g) ?? []);
-  return ranges.some((range) => {
-    const [first, last = first] = range.split("-").map(Number);
-    return first! <= port && port <= last!;
-  });
-}
+test("the guide's programs let the monitoring host reach the port that Prometheus reads", () => {
+  const [, port] = /"192\.0\.2\.11:(\d+)"/.exec(read("contrib/prometheus/prometheus.yml"))!;
+  assert.match(read("docs/getting-started/production.md"), /^ {4}pulumi config set monitoringHost /m);
+  for (const path of examples) assert.ok(read(path).includes(`{ address: monitoringHost, ports: [${port}] }`), path);
+});
 
-describe("production.md closes to mail clients, before the first update opens it,", () => {
-  const exporterPort = Number(/"192\.0\.2\.11:(\d+)"/.exec(read("contrib/prometheus/prometheus.yml"))?.[1]);
-  const ports = [
-    ["pcsd", "tcp", pcsdPort],
-    ["the exporter", "tcp", exporterPort],
-    ["corosync's first link", "udp", 5405],
-    ["corosync's second link", "udp", 5406],
-  ] as const;
-
-  for (const [service, protocol, port] of ports)
-    test(`the port of ${service}`, () => {
-      assert.notEqual(firstUpdate, -1);
-      assert.ok(isClosed(protocol, port), `No rule drops ${port}/${protocol}.`);
-    });
+test("the programs that users copy verify host keys", () => {
+  for (const path of ["README.md", "index.ts", ...examples])
+    assert.doesNotMatch(read(path), /trustOnFirstUse|insecureIgnoreHostKey/, path);
 });

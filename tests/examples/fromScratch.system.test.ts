@@ -13,7 +13,7 @@ test("examples/from-scratch forms the cluster, then sets up fencing, and then st
       plugs: { "node-01": 1 },
     }),
   });
-  assert.deepEqual(registered.get("mail")!.inputs.packages, ["postfix", "nftables", "fence-agents"]);
+  assert.deepEqual(registered.get("mail")!.inputs.packages, ["postfix", "fence-agents"]);
   assert.ok(registered.get("power")!.after.includes("mail"));
   assert.ok(registered.get("smtp_ip")!.after.includes("power"));
   assert.equal(registered.has("no-fencing"), false);

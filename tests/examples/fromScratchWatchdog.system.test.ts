@@ -8,7 +8,7 @@ test("examples/from-scratch needs only a watchdog, and its address does not wait
     "from-scratch:cidrNetmask": "24",
     "from-scratch:watchdog": "true",
   });
-  assert.deepEqual(registered.get("mail")!.inputs.packages, ["postfix", "nftables"]);
+  assert.deepEqual(registered.get("mail")!.inputs.packages, ["postfix"]);
   assert.deepEqual(
     [...registered.values()].filter(({ type }) => /Stonith|ClusterProperties/.test(type)),
     [],

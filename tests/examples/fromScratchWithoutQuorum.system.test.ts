@@ -14,7 +14,7 @@ test("examples/from-scratch declares a gate, hot standby and short timeouts if w
     "from-scratch:fastTakeover": "false",
   });
   const inputsOf = (name: string) => registered.get(name)!.inputs;
-  assert.deepEqual(inputsOf("mail").packages, ["postfix", "nftables"]);
+  assert.deepEqual(inputsOf("mail").packages, ["postfix"]);
   assert.deepEqual(inputsOf("mail").totem, withoutQuorum.cluster.totem);
   assert.equal(inputsOf("mail").watchdog, undefined);
   assert.equal(inputsOf("smtp-stack").standby, "hot");

@@ -19,7 +19,7 @@ describe("examples/replicated-mail", () => {
 
   test("the cluster fences by watchdog, and has DRBD's tools", () => {
     assert.ok(inputs("mail").watchdog);
-    assert.deepEqual(inputs("mail").packages, ["postfix", "drbd-utils", "nftables"]);
+    assert.deepEqual(inputs("mail").packages, ["postfix", "drbd-utils"]);
     assert.equal(inputs("smtp_spool_disk").disk, "/dev/vdb");
   });
 

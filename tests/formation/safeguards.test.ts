@@ -151,7 +151,7 @@ describe("a removed node", () => {
     assert.deepEqual(admittedOn(formed).slice(0, 3), [[1, 2], [1, 2], undefined]);
     const [first, second, third] = formed.machines.map(({ renewals }) => renewals[0]);
     assert.deepEqual(
-      [first?.removed, Object.keys(first!.tokens), third],
+      [first?.removed, Object.keys(first!.tokens).sort(), third],
       [["node-03"], ["node-01", "node-02"], undefined],
     );
     assert.deepEqual(second, { ...first, node: "node-02" });

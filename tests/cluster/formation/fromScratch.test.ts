@@ -42,8 +42,7 @@ async function runExample(t: TestContext, lab: Lab): Promise<void> {
   await onEveryNode(lab, 'test -z "$(command -v pcs; command -v corosync; command -v postfix)"');
   const project = await makeProject(t, lab, { program: { folder: join(REPO, "examples/from-scratch") } });
   const { plain, secret } = configuredConnection(lab);
-  const hosts = Object.entries(plain).filter(([key]) => !key.includes("hostKeys"));
-  await project.configure({ ...Object.fromEntries(hosts), ip: lab.floatingAddress, withoutFencing: "true" }, secret);
+  await project.configure({ ...plain, ip: lab.floatingAddress, withoutFencing: "true" }, secret);
 
   const { output: preview } = succeeded(await project.preview());
   assert.match(preview, /will install pacemaker, corosync, pcs, .*postfix on 192\.0\.2\.11/);

@@ -34,6 +34,7 @@ import {
 import { takeCensus } from "../../../harness/mail/census";
 import { judge, type SentMessage } from "../../../harness/mail/ledger";
 import { startSender } from "../../../harness/mail/sender";
+import { trustHostKey, useKnownHosts } from "../../../harness/examples/life";
 import { REPO } from "../../../harness/places";
 
 const suite = oneSuite("bookworm");
@@ -86,13 +87,17 @@ async function renumberGuide(t: TestContext): Promise<void> {
   const names = namesOf(1, 2);
   const project = await makeProject(t, lab, { program: { folder: join(REPO, "examples/from-scratch") } });
   const { plain, secret } = configuredConnection(lab);
-  const unpinned = Object.entries(plain).filter(([key]) => !key.includes("hostKeys"));
-  await project.configure({ ...Object.fromEntries(unpinned), ip: lab.floatingAddress, waitForQuorum: "false" }, secret);
+  await project.configure({ ...plain, ip: lab.floatingAddress, waitForQuorum: "false" }, secret);
+  await useKnownHosts(project);
+  const moveHost = (index: number, host: string): Promise<void> => {
+    trustHostKey(project, host, lab.hostKeys[lab.hosts[index]!]!);
+    return project.configure({ [`pacemaker:connection.hosts[${index}]`]: host });
+  };
   succeeded(await project.up([], long));
   const file = join(project.dir, "index.ts");
   const program = readFileSync(file, "utf8");
   const declare = (hosts: string[]): void =>
-    writeFileSync(file, program.replace("trustOnFirstUse: true,", `$& ${declaring(hosts)},`));
+    writeFileSync(file, program.replace('Cluster("mail", {', `$& ${declaring(hosts)},`));
   const hosts = [`${subnet}.11`, `${subnet}.12`];
   const moved = { ...lab, floatingAddress: `${subnet}.25` };
   const sent: SentMessage[] = [];
@@ -103,7 +108,7 @@ async function renumberGuide(t: TestContext): Promise<void> {
       addSubnetToClient(lab);
       for (const [index, name] of names.entries()) await changeAddress(lab, name, "add", hosts[index]!);
       const messages = await underMail(lab, "subnet", async () => {
-        await project.configure(Object.fromEntries(hosts.map((host, n) => [`pacemaker:connection.hosts[${n}]`, host])));
+        for (const [index, host] of hosts.entries()) await moveHost(index, host);
         const { output } = succeeded(await project.up([], long));
         assert.match(output, /no longer names: 192\.0\.2\.11 on node-01, 192\.0\.2\.12 on node-02/);
         assert.ok(output.includes(declaring(hosts)), output);
@@ -135,7 +140,7 @@ async function renumberGuide(t: TestContext): Promise<void> {
       await changeAddress(lab, holder, "add", next);
       await changeAddress(lab, holder, "delete", former);
       await eventually("a split", async () => /Nodes:\s+1/.test(await votes(lab, holder)) || undefined);
-      await project.configure({ [`pacemaker:connection.hosts[${index}]`]: next });
+      await moveHost(index, next);
       declare(hosts.with(index, next));
       succeeded(await project.up([], long));
       await awaitCheck(project, /^PACEMAKER OK/);

@@ -49,11 +49,10 @@ export async function freshGuideMachines(
 /** Returns the commands that have configured the stack. */
 export async function deploy(t: TestContext, guide: Guide): Promise<string> {
   await guide.makeProject();
+  await guide.trustHostKeys();
   const configure = guide.configuration();
   guide.section("Configure the stack").forEach(() => guide.take("Configure the stack"));
   await guide.run(configure);
-  const closePorts = guide.take("Close the ports");
-  for (const node of guide.nodes) await guide.run(closePorts, node);
   const deployed = await guide.follow("Deploy");
   assert.match(deployed, /^PACEMAKER OK - /m);
   await t.test("the first update has no warning about fencing", () => {

@@ -45,13 +45,6 @@ for (const suite of onlyOn("bookworm"))
       assertClosedPorts(lab),
     );
 
-    await t.test("the preview refuses a node that the firewalls do not admit yet", async () => {
-      const output = await previewChange(guide, changes["another host"]![0]);
-      assert.match(output, /node-03 cannot reach node-01 .* on UDP port 5405/);
-    });
-
-    for (const node of guide.nodes)
-      await guide.run("sed -i '/saddr {/s/ }/, 192.0.2.13 }/' /etc/nftables.conf; systemctl restart nftables", node);
     await assertPreviews(t, changes, (change) => previewChange(guide, change));
 
     await t.test("a new and a renewed certificate reach every node, and no client sees an error", async () => {

@@ -1,17 +1,12 @@
-/** Who reaches which port of the nodes after the section "Close the ports" of docs/getting-started/production.md. */
+/** Who reaches which port of the nodes after the first update of docs/getting-started/production.md. */
 import assert from "node:assert/strict";
-import { adminHost, monitoringHost, runOn } from "../../../harness/production/guide";
+import { adminHost, monitoringHost } from "../../../harness/production/guide";
 import type { Lab } from "../../../lab";
+import { reachablePorts } from "../formation/reachablePorts";
 
 const ports = { ssh: 22, smtp: 25, pcsd: 2224, exporter: 9664 };
 
-/** Returns the names of the ports that accept a connection from that host. */
-async function reachable(lab: Lab, from: string, address: string): Promise<string[]> {
-  const tries = Object.entries(ports).map(
-    ([name, port]) => `if timeout 5 bash -c '</dev/tcp/${address}/${port}' 2>/dev/null; then echo ${name}; fi`,
-  );
-  return (await runOn(lab, from, tries.join("\n"))).split("\n").filter(Boolean);
-}
+const reachable = (lab: Lab, from: string, address: string) => reachablePorts(lab, from, address, ports);
 
 /** The rules do not name the admin host, so it stands for a mail client. */
 export async function assertClosedPorts(lab: Lab): Promise<void> {
