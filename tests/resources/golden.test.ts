@@ -1,5 +1,6 @@
 import { newCluster } from "./fakeSsh";
 import test, { describe } from "node:test";
+import { addedSettingsRevision } from "../../provider/src/postfix/addedSettings";
 import assert from "node:assert/strict";
 import * as provider from "../support/provider";
 import type { Handlers } from "../../provider/src/handlers/handlers";
@@ -168,15 +169,16 @@ for (const recording of recordings.map(readRecording).filter(({ configurationBef
       return resources;
     }
 
-    test("passes check unchanged, and has a diff only for a node that it has missed", async () => {
-      for (const { id, handlers, inputs, outputs } of recorded()) {
-        const checked = await handlers.check(inputs, inputs);
-        assert.deepEqual(checked, { inputs: own(inputs), failures: [] }, id);
+    test("passes check, and has a diff only for a node that it has missed and for added settings", async () => {
+      for (const { id, type, handlers, inputs, outputs } of recorded()) {
+        const added = type.endsWith(":PostfixConfiguration") ? { addedSettings: addedSettingsRevision() } : undefined;
+        const checked = await handlers.check({ ...inputs, ...added }, inputs);
+        assert.deepEqual(checked, { inputs: { ...own(inputs), ...added }, failures: [] }, id);
         // `waits` is compared with the constraints that a running program announces, and no program runs here.
         const state = { ...outputs, waits: undefined };
         const diff = await handlers.diff(id, state, checked.inputs);
         const hasMissedNode = [outputs.pendingNodes, outputs.unfencedNodes].some(Array.isArray);
-        assert.deepEqual([id, diff.changes, diff.replaces], [id, hasMissedNode, []]);
+        assert.deepEqual([id, diff.changes, diff.replaces], [id, hasMissedNode || added !== undefined, []]);
       }
     });
 

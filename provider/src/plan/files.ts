@@ -13,6 +13,8 @@ export interface DesiredFiles {
   readonly files: readonly DesiredFile[];
   readonly builds: readonly FileBuild[];
   readonly checks?: readonly FileCheck[];
+  /** For the preview: the settings that the files gain although the program does not declare them. */
+  readonly additions?: readonly string[];
 }
 
 /** The file changes that a node needs. */

@@ -3,8 +3,12 @@ import { tablePackage } from "../common/distributions";
 import { PacemakerError, refusedChange } from "../common/errors";
 import type { ObservedFiles, DesiredFile } from "../model/files";
 import { findIneffectiveParameters, type EffectiveSettings } from "./effective";
-import { editMainCf } from "./mainCf";
-import { editMasterCf } from "./masterCf";
+import { planAdditions, type Additions, type SettingsOfNode } from "./addedSettings";
+import { findFixedHops, type RoutesOnNode } from "./fixedHops";
+import { editMainCf, parseMainCf } from "./mainCf";
+import { editMasterCf, parseMasterCf } from "./masterCf";
+import { refusalTablePaths, refusalTables } from "./refusals";
+import { withoutTemporarySettings } from "./temporarySettings";
 import { builtTableExtensions, findTableTypes, type TableNode } from "./maps";
 import { normalizePem, textForPostfix } from "./declaredText";
 import { visitTextFiles, formatOfTableType } from "./textFormats";
@@ -32,6 +36,8 @@ export interface DeclaredPostfix {
   readonly maps: Readonly<Record<string, MapInput>>;
   readonly tls?: { readonly key: string; readonly cert: string };
   readonly files: Readonly<Record<string, Omit<DesiredFile, "path">>>;
+  /** Whether the package adds its own settings. It does not for the state of a release that added other ones, or none. */
+  readonly hasAdditions?: boolean;
 }
 
 /** The facts about a node that its Postfix configuration depends on. */
@@ -44,6 +50,9 @@ export interface PostfixNode extends TableNode {
   readonly seen: ObservedFiles;
   /** The settings that postconf reports for the node's current files. */
   readonly effective?: EffectiveSettings | undefined;
+  readonly routes?: RoutesOnNode;
+  /** Whether the node has the self-signed certificate of Debian's package ssl-cert. */
+  readonly hasSnakeoil?: boolean;
 }
 
 /** Returns the paths of main.cf, master.cf and the TLS key and certificate in a configuration directory. */
@@ -75,6 +84,7 @@ export function managedPostfixPaths(declared: DeclaredPostfix): string[] {
     master,
     ...maps.flatMap((path) => [path, ...builtTableExtensions.map((extension) => path + extension)]),
     ...declaredPostfixFiles(declared).map(({ path }) => path),
+    ...(declared.hasAdditions ? Object.values(refusalTablePaths(declared.folder)) : []),
   ];
 }
 
@@ -115,7 +125,7 @@ const remedyForMissingType = (type: string): string =>
 
 /**
  * Returns the files that a node must have, with the steps that build and check the lookup tables. main.cf and master.cf
- * are the node's own files, with only the declared entries changed.
+ * are the node's own files, with only the declared entries changed, and with the settings that the package adds.
  *
  * @throws PacemakerError if Postfix is not installed on the node, or the configuration cannot work there.
  */
@@ -130,20 +140,30 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
     );
   const values = mainParametersForNode(resource, declared, node.name);
   const ineffective = findIneffectiveParameters(node.effective, values);
-  const newMain = editMainCf(main.text, values, ineffective);
-  const declaredFiles = declaredPostfixFiles(declared).map((file) =>
+  const givenFiles = declaredPostfixFiles(declared).map((file) =>
     file.path === mainPath || file.path === masterPath
       ? { ...file, content: textForPostfix(resource, file, file.path === mainPath ? "settings" : "list") }
       : file,
   );
-  const editedFiles = [
-    withExistingPermissions(mainPath, newMain, main),
-    withExistingPermissions(masterPath, editMasterCf(master.text, declared.master), master),
-  ];
   // `files` may declare main.cf or master.cf as a whole.
-  const [nextMain = "", nextMaster = ""] = editedFiles.map(
-    (file) => (declaredFiles.find(({ path }) => path === file.path) ?? file).content,
-  );
+  const wholeFile = (path: string): string | undefined => givenFiles.find((file) => file.path === path)?.content;
+  const lastingMain = withoutTemporarySettings(main.text);
+  const newMaster = editMasterCf(master.text, declared.master);
+  const nextMaster = wholeFile(masterPath) ?? newMaster;
+  const declaredMain = wholeFile(mainPath) ?? editMainCf(lastingMain, values, ineffective);
+  const additions = planDeclaredAdditions(declared, {
+    main: parseMainCf(declaredMain),
+    master: parseMasterCf(nextMaster),
+    hasSnakeoil: node.hasSnakeoil === true,
+  });
+  const nextMain = editMainCf(declaredMain, additions.changes);
+  const declaredFiles = givenFiles.map((file) => (file.path === mainPath ? { ...file, content: nextMain } : file));
+  // The node's temporary settings are no drift. A new main.cf lacks them, and the node adds those again that still apply.
+  const keepsMain = wholeFile(mainPath) !== undefined || (nextMain === lastingMain && ineffective.length === 0);
+  const editedFiles = [
+    withExistingPermissions(mainPath, keepsMain ? main.text : nextMain, main),
+    withExistingPermissions(masterPath, newMaster, master),
+  ];
   const defaults = { ...node.defaults, config_directory: folder, default_database_type: node.defaultType };
   const expanded = expandMainCf(nextMain, defaults);
   const redirects = findRedirects(node.defaults ?? {}, expanded);
@@ -176,11 +196,28 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
         `${resource}: ${file.path} is used in tls_server_sni_maps, where certificate paths do not work in a table that is ` +
           `built with plain postmap. Set its type to "texthash", and write "texthash:${file.path}" in main.`,
       );
+  const texts = new Map(tables.map(({ file }) => [file.path, file.content]));
+  const addedFiles = additions.needsTables
+    ? refusalTables(folder, findFixedHops(expanded, nextMaster, texts, node.routes ?? {}))
+    : [];
   return {
-    files: [...editedFiles, ...tables.map(({ file }) => file)],
+    files: [...editedFiles, ...tables.map(({ file }) => file), ...addedFiles],
+    additions: additions.descriptions.filter(() => nextMain !== lastingMain),
     builds: tables.flatMap(({ build }) => build ?? []),
     checks: tables.flatMap(({ checks }) => checks),
   };
+}
+
+/** Returns what the package adds on a node that has the declared settings. */
+export function planDeclaredAdditions(
+  declared: DeclaredPostfix,
+  node: Pick<SettingsOfNode, "main" | "master" | "hasSnakeoil">,
+): Additions {
+  if (!declared.hasAdditions) return { changes: {}, descriptions: [], needsTables: false };
+  const { folder, main, files, tls } = declared;
+  const paths = Object.keys(files).map((name) => resolvePostfixPath(folder, name));
+  const declaredPaths = tls ? [...paths, postfixFilePaths(folder).cert] : paths;
+  return planAdditions({ ...node, folder, declared: Object.keys(main), declaredPaths });
 }
 
 /** Prepares the maps, and the other files that Postfix reads as text. The remaining files keep every byte. */

@@ -1,13 +1,17 @@
 /** The files in which each machine has a content of its own, so that only their absence is a difference. */
 import { X509Certificate } from "node:crypto";
 import { distributions, isAuthorityBundle, type Distribution } from "../common/distributions";
+import { isRefusalTable } from "./refusals";
 import { ownNamePattern } from "./sameValue";
 import type { PostfixSetup } from "./sync";
 
-/** These are the system's authorities, generated Diffie-Hellman parameters, and a placeholder certificate with its key. */
+/**
+ * These are the system's authorities, generated Diffie-Hellman parameters, a placeholder certificate with its key, and
+ * the tables that the package derives from other settings.
+ */
 export function isOwnFile(path: string, setup: PostfixSetup): boolean {
   const { effective, files } = setup;
-  if (isAuthorityBundle(path)) return true;
+  if (isAuthorityBundle(path) || isRefusalTable(path)) return true;
   if ([effective.smtpd_tls_dh512_param_file, effective.smtpd_tls_dh1024_param_file].includes(path)) return true;
   const family = distributions.find(({ placeholder }) => [placeholder.certificate, placeholder.key].includes(path));
   if (!family) return false;

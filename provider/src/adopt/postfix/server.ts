@@ -3,6 +3,7 @@ import { debian } from "../../common/distributions";
 import { PacemakerError } from "../../common/errors";
 import { pythonCommand } from "../../common/python";
 import type { Endpoint } from "../../lint/servers/uses";
+import { namesOwnTables } from "../../postfix/addedSettings";
 import { parseMainCf } from "../../postfix/mainCf";
 import { auditTablesCommand, type ToolTable } from "../../postfix/maps";
 import { parseMasterCf } from "../../postfix/masterCf";
@@ -171,9 +172,11 @@ function parseSettings(host: Host, reply: SettingsReply): ServerSettings {
         : `main.cf or master.cf is unreadable or invalid. Run "postconf -n" and "postconf -M" there to see the cause.`,
     );
   const derived = parseMainCf(reply.derived);
+  // A node of this package has settings that the next stack adds again.
+  const main = [...parseMainCf(reply.main)].filter(([name, value]) => !namesOwnTables(configFolder, name, value));
   return {
     ...reply,
-    main: parseMainCf(reply.main),
+    main: new Map(main),
     master: parseMasterCf(reply.master),
     defaults: new Map([...parseMainCf(reply.defaults), ...derived]),
     derived,

@@ -1,11 +1,12 @@
 /** Decides which parameters and services the program declares, so that the server and a new node end up the same. */
+import { planAdditions } from "../../postfix/addedSettings";
 import { postfixSchema } from "../../resources/files/postfixSchema";
 import { installedParameters, installedServices, layoutParameters } from "./debian";
 import { compareDefaults } from "./defaults";
 import { note, type Note } from "./note";
 import { cyrusFolder } from "./references";
 import { allScopes, valueIn, wordsOf } from "./scopes";
-import type { Configuration, ServerSettings } from "./server";
+import { configFolder, type Configuration, type ServerSettings } from "./server";
 
 export interface DeclaredSettings {
   /** Null removes what a node may have, and the server does not. */
@@ -36,6 +37,12 @@ export function declareSettings(
   for (const [name, value] of defaults.kept) if (!main.has(name)) main.set(name, value);
   notes.push(...defaults.notes);
   for (const name of [...installedParameters, ...server.main.keys()]) if (!main.has(name)) main.set(name, null);
+  const node = { folder: configFolder, ...configuration, declared: [], declaredPaths: [], hasSnakeoil: false };
+  for (const [name, value] of Object.entries(planAdditions(node).changes)) {
+    if (value === null || main.get(name) !== null) continue;
+    main.delete(name);
+    notes.push(note("default", name, `The server does not set it. The package adds "${value}", unless you set it.`));
+  }
   for (const key of installedServices) if (!master.has(key)) master.set(key, null);
   main.delete("config_directory");
   for (const [name, value] of main) {

@@ -354,6 +354,11 @@ function reportPlannedChanges(
   );
   const parts = [...nodesByWork].map(([work, nodes]) => `${work} on ${nodes.join(", ")}`);
   session.reporter.preview(resource, `this change will ${parts.join("; ") || "not replace any file"}.`);
+  const additions = nodePlans.flatMap(({ target, desired }) =>
+    (desired.additions ?? []).map((text): [string, string] => [text, target.node]),
+  );
+  for (const [text, nodes] of groupEntries(additions))
+    session.reporter.preview(resource, `on ${nodes.sort().join(", ")}, it adds ${text}. A value of your own wins.`);
   const hasServices = [...(status?.resources.values() ?? [])].some(
     ({ active, agent }) => active && !agent.startsWith("stonith:"),
   );
@@ -377,11 +382,11 @@ function warnOfPendingNodes(session: ClusterSession, resource: string, nodes: re
 
 /** The cluster runs the package's agents on every node. For a user's files, only the marked nodes count. */
 function warnOfUnlistedNodes(
-  { session, resource, look }: DeclaredFiles,
+  { session, resource, isFromUser }: DeclaredFiles,
   online: readonly string[],
   marked: readonly string[],
 ): void {
-  const nodes = look.paths.some(isPackageFile) ? online : marked;
+  const nodes = isFromUser ? marked : online;
   if (nodes.length === 0) return;
   session.reporter.warnOnce(
     resource,

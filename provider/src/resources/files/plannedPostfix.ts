@@ -7,11 +7,12 @@ import {
   declaredPostfixFiles,
   mainParametersForNode,
   perNodeParameters,
+  planDeclaredAdditions,
   type DeclaredPostfix,
 } from "../../postfix/desiredFiles";
 import { defaultPostfixInstance, postfixConfigFolder, postfixInstanceOfUnit } from "../../postfix/instance";
 import { joinServiceFields } from "../../postfix/masterCf";
-import type { PerNodeValues, PlannedSettings } from "../../postfix/sync";
+import type { PerNodeValues, PlannedSettings, PostfixSetup } from "../../postfix/sync";
 import { comparedNodes, readPostfixSetups, type NodeSetups } from "../../remotePostfix/configDifferences";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -109,7 +110,20 @@ export async function readPlannedSetups(session: ClusterSession, instance: strin
   const key = JSON.stringify([folder, nodes, files, master, nodes.map((node) => plannedFor(node).main)]);
   if (!reads.has(key)) reads.set(key, readPostfixSetups(session, nodes, instance, plannedFor));
   const perNode = configurations.length > 0 ? perNodeValues(configurations, nodes) : undefined;
-  return { ...(await reads.get(key)!), perNode };
+  const read = await reads.get(key)!;
+  const setups = new Map([...read.setups].map(([node, setup]) => [node, configurations.reduce(withAdditions, setup)]));
+  return { ...read, setups, perNode };
+}
+
+/** Returns the setup with the settings that the package will add to a declared configuration. */
+function withAdditions(setup: PostfixSetup, declared: DeclaredPostfix): PostfixSetup {
+  const [main, master] = [new Map(Object.entries(setup.main)), new Map(Object.entries(setup.master))];
+  const { changes } = planDeclaredAdditions({ ...declared, hasAdditions: true }, { ...setup, main, master });
+  const changed = (values: PostfixSetup["main"]): PostfixSetup["main"] =>
+    Object.fromEntries(
+      Object.entries({ ...values, ...changes }).filter((entry): entry is [string, string] => entry[1] !== null),
+    );
+  return { ...setup, main: changed(setup.main), effective: changed(setup.effective) };
 }
 
 /**

@@ -11,6 +11,9 @@ import { restartResource, resumeInterruptedRestart } from "../../operations/rest
 import { cannotStopError } from "../../operations/stop";
 import { missingPostfixInstanceError } from "../../remotePostfix/instance";
 import { PacemakerError, refusedChange } from "../../common/errors";
+import { debian } from "../../common/distributions";
+import { addedSettingsRevision } from "../../postfix/addedSettings";
+import { listRoutesCommand, parseRoutes } from "../../postfix/fixedHops";
 import { holdCommand } from "../../postfix/hold";
 import { reloadCommand, restartCommand } from "../../postfix/reload";
 import { describeRemovedServices, listRemovedServicesCommand } from "../../postfix/removedServices";
@@ -74,9 +77,12 @@ const schema = inputsOf<PostfixConfigurationArgs>()({
   ...maxDisruptionSchema,
   ...postfixSchema,
   trial: flag.optional(),
-}).superRefine((inputs, context) =>
-  checkDuplicateFiles(postfixConfigFolder(instanceOfUnit(inputs.unit)), inputs, context),
-);
+})
+  // `normalize` sets this input, so that a release which adds other settings updates the resource.
+  .extend({ addedSettings: z.string().optional() })
+  .superRefine((inputs, context) =>
+    checkDuplicateFiles(postfixConfigFolder(instanceOfUnit(inputs.unit)), inputs, context),
+  );
 
 type Inputs = z.output<typeof schema>;
 
@@ -105,6 +111,7 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
   isUsedByCluster: (cib, inputs) => hasPostfixOfUnit(cib, inputs.unit),
   normalize: ({ maps, files, unit: unitName, ...inputs }) => ({
     ...inputs,
+    addedSettings: addedSettingsRevision(),
     // Several unit names, or none, mean the default instance. Drop them, so that they cause no diff.
     ...(isSecondaryInstance(unitName) ? { unit: unitName } : {}),
     ...(maps === undefined ? {} : { maps: withPaddedModes(maps) }),
@@ -169,6 +176,7 @@ const inspectionCommands = (instance: string, folder: string): string[][] => [
   ["/usr/sbin/postfix", "-c", folder, "status"],
   findPostfixServiceCommand(instance),
   effectiveSettingsCommand(folder),
+  ["/bin/sh", "-c", 'test -s "$1" && test -s "$2"', "ssl-cert", debian.placeholder.certificate, debian.placeholder.key],
 ];
 
 function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
@@ -184,6 +192,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     maps: inputs.maps ?? {},
     files: inputs.files ?? {},
     ...(inputs.tls ? { tls: inputs.tls } : {}),
+    hasAdditions: inputs.addedSettings === addedSettingsRevision(),
   };
   return {
     session,
@@ -196,7 +205,11 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
       paths: managedPostfixPaths(postfix),
       texts: [main, master],
       owners: declaredPostfixFiles(postfix),
-      reports: [...commands, compareTablesCommand(folder, mapSourcePaths(postfix))],
+      reports: [
+        ...commands,
+        listRoutesCommand(folder, postfix.main, session.connection),
+        compareTablesCommand(folder, mapSourcePaths(postfix)),
+      ],
     },
     requires(nodes) {
       assertInstanceExists(resourceId, instance, nodes);
@@ -290,7 +303,7 @@ function assertInstanceExists(resource: string, instance: string, nodes: readonl
 
 /** Returns the facts about a node's Postfix from the inspection reports. Throws if postconf failed there. */
 function parseNodePostfix(resource: string, { node, target: who, inspection: looked }: FilesNode) {
-  const [, builtIn, tableTypes] = looked.reports;
+  const [, builtIn, tableTypes, , , , , snakeoil] = looked.reports;
   const altered = looked.reports.at(-1);
   if (builtIn?.code !== 0 || tableTypes?.code !== 0)
     throw new PacemakerError(
@@ -310,6 +323,8 @@ function parseNodePostfix(resource: string, { node, target: who, inspection: loo
     altered: altered?.words.split("\n").filter(Boolean) ?? [],
     seen: looked.files,
     effective: parseEffectiveSettings(looked.reports),
+    routes: parseRoutes(looked.reports),
+    hasSnakeoil: snakeoil?.code === 0,
   };
 }
 

@@ -5,6 +5,7 @@ import re
 from typing import Dict, List, Optional
 
 from pulumi_pacemaker.base.opening import read_regular
+from pulumi_pacemaker.postfix.temporary import without_temporary
 
 # No file with settings is larger.
 MAX_TEXT_BYTES = 16 << 20
@@ -41,7 +42,7 @@ def write_copy(
 
     def lines_of(name: str) -> List[str]:
         path = os.path.join(folder, name)
-        return logical_lines((files[path] if path in files else read_text(path)).lstrip("\ufeff"))
+        return logical_lines((files[path] if path in files else without_temporary(read_text(path))).lstrip("\ufeff"))
 
     parameters = [line for line in lines_of("main.cf") if line.partition("=")[0].strip() not in main]
     parameters += [f"{name} = {value}" for name, value in main.items() if value is not None]

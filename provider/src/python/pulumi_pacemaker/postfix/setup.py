@@ -21,6 +21,7 @@ from pulumi_pacemaker.postfix.planned import read_text, write_copy, write_lines
 from pulumi_pacemaker.postfix.routing import Routing
 from pulumi_pacemaker.postfix.sasl import server_files
 from pulumi_pacemaker.postfix.surroundings import find_surroundings
+from pulumi_pacemaker.postfix.temporary import has_temporary
 
 # Stands in for the value of mynetworks, which has to be overridden.
 NETWORKS = "@mynetworks@"
@@ -71,7 +72,7 @@ def own_name_pattern(names: List[str]) -> str:
 def read_setup(request: Dict[str, Any], scratch: str) -> Dict[str, object]:
     folder = source = last_line(*request["findFolder"])
     declared = request["files"]
-    if request["main"] or request["master"] or declared:
+    if request["main"] or request["master"] or declared or has_temporary(folder):
         source = tempfile.mkdtemp(dir=scratch)
         write_copy(folder, source, request["main"], request["master"], declared)
     # With a log file, the tools keep their errors out of the node's log. See postfix/tables.py.
