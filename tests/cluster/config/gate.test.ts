@@ -9,11 +9,14 @@ import {
   freshFileCluster,
   makeProject,
   oneSuite,
+  onNode,
   succeeded,
 } from "../../../harness/cluster";
 import { ours } from "../../../harness/commands/command";
+import { blockOf } from "../../../harness/commands/manual";
 import { program } from "../../../harness/postfix/stack";
 import type { Lab } from "../../../lab";
+import { machineScript } from "../../../provider/src/cluster/machines/scripts";
 import {
   assertRefused,
   assertUpToDate,
@@ -94,6 +97,16 @@ test("a stack that gets a gate, and gives it up", async (t) => {
     const { stdout } = await ours(lab, ["adopt"]);
     assert.match(stdout, /new pacemaker\.SmtpStack\([^]*waitForQuorum: false/);
     assert.doesNotMatch(stdout, /smtp_gate|stonith-enabled/);
+  });
+
+  await t.test("the manual's command and the repair of a split raise an admin_epoch of any size", async () => {
+    const manual = blockOf("docs/postfix/without-quorum.md", "Changes while a node is missing");
+    for (const script of [manual, machineScript("node.sh")]) {
+      const before = Number.parseInt(await epoch(lab));
+      assert.ok(before > 1_000_000);
+      await onNode(lab, lab.nodes[0]!.name, "/bin/sh", "-ec", script, "sh", "prevail");
+      assert.equal(Number.parseInt(await epoch(lab)), before + 1);
+    }
   });
 
   await t.test("a later resource without a gate is refused", () =>

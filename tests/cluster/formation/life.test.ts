@@ -116,6 +116,7 @@ test(`the life of a Cluster (${suite})`, async (t) => {
     assert.match(await votes(lab), /2Node/);
     const pcsd = await shell(lab, "node-02", "pcs status pcsd; ! cibadmin -Q | grep dc-deadtime");
     assert.equal(pcsd.match(/Online/g)?.length, 2);
+    assert.match(await shell(lab, "node-02", "nft list ruleset"), /\{ 6000 \}[^]*\{ 192.0.2.11, 192.0.2.12 \}[^]*drop/);
   });
 
   await t.test("its outputs describe the nodes, and its secrets are neither logged nor stored as text", async () => {
@@ -181,7 +182,7 @@ test(`the life of a Cluster (${suite})`, async (t) => {
     succeeded(await project.destroy());
     await onEveryNode(
       lab,
-      'test -z "$(pidof corosync pacemakerd; ls /etc/corosync/authkey /etc/corosync/corosync.conf* /var/lib/pulumi-pacemaker/cluster 2>/dev/null)"',
+      'test -z "$(pidof corosync pacemakerd; ls /etc/corosync/authkey /etc/corosync/corosync.conf* /var/lib/pulumi-pacemaker 2>/dev/null; nft list tables)"',
     );
   });
 });

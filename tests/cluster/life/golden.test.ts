@@ -111,13 +111,16 @@ async function assertScriptsAreReplaced(
   const before = await activity(lab, recording);
   const operations = await Operations.watch(lab);
   const { steps } = succeeded(await project.up(["--refresh"]));
-  assert.deepEqual([...new Set(steps.filter((step) => !/^(same|refresh) /.test(step)))].sort(), [
-    "create smtp-smtp_agents",
-    "create smtp-smtp_check-preferred",
-    "delete smtp-smtp_check_agent",
-    "update smtp-smtp_check",
-    ...updates,
-  ]);
+  assert.deepEqual(
+    [...new Set(steps.filter((step) => !/^(same|refresh) /.test(step)))].sort(),
+    [
+      "create smtp-smtp_agents",
+      "create smtp-smtp_check-preferred",
+      "delete smtp-smtp_check_agent",
+      "update smtp-smtp_check",
+      ...updates,
+    ].sort(),
+  );
   await onEveryNode(lab, "grep -q on_fail_of_report /etc/systemd/system/postfix*.d/pulumi-pacemaker-smtp_service.sh");
   await sh(lab, "node-01", "crm_resource --wait; attrd_updater --name smtp_check --delete");
   await waitForResults(lab, results);
@@ -353,8 +356,9 @@ async function upgradeFormedCluster(t: TestContext, recording: Recording) {
   });
 
   await t.test("the agent and the script of the crash report are replaced, and nothing restarts", async () => {
-    const updates = ["update smtp_service"];
+    const updates = ["update smtp_service", "update mail"];
     await assertScriptsAreReplaced(project, recording, updates, { "node-01": "passed" });
+    await onEveryNode(lab, "nft list table inet pulumi_pacemaker_ports");
   });
 
   await t.test("after that, preview, up and refresh change nothing", async () => {
