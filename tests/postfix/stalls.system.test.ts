@@ -35,6 +35,9 @@ const relayed = { relayhost: "[relay.test]", transport_maps: "hash:/etc/postfix/
 const filter = "127.0.0.1[127.0.0.1]:10024";
 const filtered = { content_filter: "smtp:[127.0.0.1]:10024" };
 const greylisted = "host relay.test[198.51.100.1] said: 450 4.2.0 Greylisted (in reply to RCPT TO command)";
+const closed = "host relay.test[198.51.100.1] refused to talk to me: 421 4.3.2 Closed";
+const otherPort = "relay.test[198.51.100.1]:2527";
+const twoPorts = { relayhost: "[relay.test]:587", relay_transport: "smtp:[relay.test]:2527" };
 const fiveDomains = many(5, (index) => ({
   reason: refusedBy(`mx.d${index}.test[203.0.113.${index}]:25`),
   domain: `d${index}.test`,
@@ -58,6 +61,21 @@ const cases: [string, Situation, string | undefined][] = [
     "a relay that answers 421",
     { main: relayed, mail: [{ reason: "host relay.test[198.51.100.1] said: 421 busy (in reply to RCPT TO command)" }] },
     "hop",
+  ],
+  ...["[relay.test]:587", "[relay.test]:submission", "[relay.test]"].map((relayhost): (typeof cases)[number] => [
+    `${relayhost}, which greets with 421 while another port of its host takes mail,`,
+    { main: { ...relayed, relayhost }, mail: [{ reason: closed }], sent: [[1, otherPort]] },
+    "hop",
+  ]),
+  [
+    "a relay that greets with 421 while a fixed transport delivers to another port of its host",
+    { main: twoPorts, mail: [{ reason: closed }], sent: [[1, otherPort]] },
+    "hop",
+  ],
+  [
+    "a relay that has greeted with 421, and has taken mail since",
+    { main: relayed, mail: [{ reason: closed }], sent: [[1, relay]] },
+    undefined,
   ],
   [
     "a relay whose name is unknown",
@@ -216,6 +234,7 @@ test("the report of a node", needsPython36, async (t) => {
     const stall = await stallOf([[9, relay], ...bounces(relay, "5.7.1"), [0, "local"]]);
     assert.deepEqual([stall?.cause, stall?.messages, stall?.reason], ["bounces", 25, "said: 554 No"]);
     assert.equal(await stallOf([...bounces(relay, "5.7.1"), [0, relay]]), null);
+    assert.equal((await stallOf([...bounces(relay, "5.7.1"), [0, otherPort]]))?.cause, "bounces");
     assert.equal(await stallOf(bounces(relay, "5.1.1")), null);
     assert.equal(await stallOf(bounces("mx.test[203.0.113.1]:25", "5.7.1")), null);
     assert.equal(await stallOf(bounces(relay, "5.7.1"), {}), null);

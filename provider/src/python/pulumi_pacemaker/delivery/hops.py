@@ -4,10 +4,10 @@ import functools
 import ipaddress
 import os
 import re
-from typing import List, NamedTuple, Optional, Tuple
+from typing import List, NamedTuple, Optional, Set, Tuple
 
 from pulumi_pacemaker.base.workers import Place
-from pulumi_pacemaker.postfix.configuration import Configuration, items
+from pulumi_pacemaker.postfix.configuration import Configuration, items, port_number
 from pulumi_pacemaker.postfix.needs import addresses_of
 
 # The parameters that send a whole class of mail to one transport.
@@ -42,8 +42,10 @@ class Hop(NamedTuple):
             return self.is_socket_file()
 
     def is_same(self, other: "Hop") -> bool:
-        has_same_host = self.address == other.address if self.address and other.address else self.name == other.name
-        return has_same_host and (self.port == other.port or 0 in (self.port, other.port))
+        """A host may have several servers. A hop without an address stands for the lookup of its name."""
+        if self.address and other.address:
+            return (self.address, self.port) == (other.address, other.port)
+        return self.name == other.name
 
 
 def hop_in(text: str) -> Optional[Hop]:
@@ -55,11 +57,11 @@ def hop_in(text: str) -> Optional[Hop]:
     return Hop((unresolved.group(1) or unresolved.group(2)).lower()) if unresolved else None
 
 
-def parse_next_hop(text: str) -> Hop:
+def parse_next_hop(text: str, default_port: str = "25") -> Hop:
     if text.startswith("unix:"):
         return Hop("", os.path.normpath(text[len("unix:") :]))
     host, port = re.findall(r"^(?:inet:)?\[?(?:(?i:ipv6):)?(.*?)\]?(?::([\w-]+))?$", text)[0]
-    return Hop(host.lower(), "", int(port) if port.isdigit() else 0)
+    return Hop(host.lower(), "", port_number(port or default_port) or 0)
 
 
 class Routes:
@@ -69,9 +71,17 @@ class Routes:
         everywhere = [configuration.settings, *(service.settings for service in configuration.services)]
         values = {(name, value) for one in everywhere for name, value in one.items() if TRANSPORTS.fullmatch(name)}
         relay = configuration.settings.get("relayhost", "")
+        programs = {one.name: one for one in configuration.services if one.type == "unix"}
+
+        def default_port(transport: str) -> str:
+            service = programs.get(transport.partition(":")[0])
+            settings = service.settings if service else configuration.settings
+            is_lmtp = service.program == "lmtp" if service else transport.startswith("lmtp:")
+            return settings.get("lmtp_tcp_port", "24") if is_lmtp else settings.get("smtp_tcp_port", "25")
+
         # Each entry is a parameter, the service of master.cf that it names, and a next hop.
         self.entries: List[Tuple[str, str, Hop]] = [
-            (name, value.partition(":")[0], parse_next_hop(one))
+            (name, value.partition(":")[0], parse_next_hop(one, default_port(value)))
             for name, value in sorted(values | {("relayhost", ":" + relay)})
             for one in items(value.partition(":")[2])
         ]
@@ -82,15 +92,19 @@ class Routes:
     def names(self, entry: Hop, hop: Hop) -> bool:
         if entry.is_socket_file() or hop.is_socket_file():
             return entry.address == hop.address
-        has_port = entry.port == hop.port or 0 in (entry.port, hop.port)
-        return has_port and (entry.name == hop.name or hop.address in self.resolve(entry.name))
+        return hop.port in (0, entry.port) and (entry.name == hop.name or hop.address in self.resolve(entry.name))
 
     def parameters_of(self, hop: Hop) -> List[str]:
         return [parameter for parameter, _, entry in self.entries if self.names(entry, hop)]
 
+    def ports_of(self, hop: Hop) -> Set[int]:
+        """The ports that the configuration names for the server."""
+        named = {entry.port for _, _, entry in self.entries if self.names(entry, hop)}
+        return named or {entry.port for name, _, entry in self.entries if name in RELAYS and self.is_relay(hop)}
+
     def with_port(self, hop: Hop) -> Hop:
         """Takes a missing port from the configuration, if that names only one for the host."""
-        ports = {entry.port for _, _, entry in self.entries if self.names(entry, hop)}
+        ports = self.ports_of(hop)
         return hop._replace(port=ports.pop()) if hop.port == 0 and len(ports) == 1 else hop
 
     def is_shared(self, hop: Hop) -> bool:
@@ -99,7 +113,10 @@ class Routes:
     def is_relay(self, hop: Hop) -> bool:
         """Whether it is the server for all mail that has no other route, and so for the notices to senders."""
         parameters = self.parameters_of(hop)
-        return bool(RELAYS.intersection(parameters)) if parameters else self.is_all_relayed and not hop.is_local()
+        if parameters:
+            return bool(RELAYS.intersection(parameters))
+        has_port = any(hop.port in (0, entry.port) for name, _, entry in self.entries if name in RELAYS)
+        return self.is_all_relayed and has_port and not hop.is_local()
 
     def socket_file_of(self, transport: str) -> Optional[Hop]:
         return next((hop for _, name, hop in self.entries if name == transport and hop.is_socket_file()), None)

@@ -90,7 +90,7 @@ class Survey:
         if waiting or under_way:
             log = read_log(self.settings, min([self.limit, *waiting]))
             deliveries = deliveries_in(log)
-            yield from self.at_shared_hops(deferred + list(self.slow(under_way)), deliveries)
+            yield from self.at_shared_hops(with_logged_ports(deferred, log) + list(self.slow(under_way)), deliveries)
             yield from self.at_local_agents(under_way, deliveries)
             if log:
                 yield from self.everywhere(deferred, deliveries)
@@ -172,11 +172,19 @@ class Survey:
             if ABOUT_TRANSPORT.match(delay.reason) or (delay.hop and not ABOUT_MESSAGE.match(delay.reason)):
                 by_hop.setdefault(delay.hop, []).append(delay)
         for hop, failed in by_hop.items():
-            passed = max((one.time for one in deliveries if hop and one.hop and hop.is_same(one.hop)), default=0)
+            passed = self.last_delivery(hop, deliveries) if hop else 0
             later = [one for one in failed if one.tried > passed]
             if passed <= self.limit and any(one.since <= self.limit for one in later):
                 if hop is None or self.routes.is_shared(hop):
                     yield self.stall("busy" if hop and self.is_busy(hop) else "hop", later)
+
+    def last_delivery(self, hop: Hop, deliveries: List[Delivery]) -> float:
+        """If the port is not known, each one that it may be must have taken a message."""
+        servers = [hop._replace(port=one) for one in self.routes.ports_of(hop) if hop.port == 0] or [hop]
+        return min(
+            max((one.time for one in deliveries if one.hop and server.is_same(one.hop)), default=0)
+            for server in servers
+        )
 
     def is_busy(self, hop: Hop) -> bool:
         """Whether it is a filter or a server on this node, and at work for a session."""
@@ -208,6 +216,16 @@ class Survey:
 
 def domain_of(recipient: str) -> str:
     return recipient.rpartition("@")[2].lower()
+
+
+def with_logged_ports(delays: List[Delay], log: List[Line]) -> List[Delay]:
+    """Most reasons lack the port. The log has it beside the reason, for the attempts that have reached the server."""
+    servers = {
+        (name, reason): hop_in(relay)
+        for line in log
+        for name, _, relay, _, reason in re.findall(OUTCOME + r"(?:deferred|SOFTBOUNCE) \((.*)\)", line.text)
+    }
+    return [one._replace(hop=servers.get((one.id, one.reason)) or one.hop) if one.hop else one for one in delays]
 
 
 def deliveries_in(log: List[Line]) -> List[Delivery]:
