@@ -93,6 +93,14 @@ groups:
         annotations:
           summary: "Mail does not leave {{ $labels.node }}."
 
+      - alert: MailHopRefuses
+        # The node has tried its relay or another fixed next hop. This needs no waiting mail.
+        expr: count by (cluster, node) (ha_cluster_pacemaker_node_attributes{name=~".+_alerts", value=~".*hop-refuses.*"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A next hop would not take mail from {{ $labels.node }}."
+
       - alert: MailCertificateExpires
         expr: probe_ssl_earliest_cert_expiry{job="smtp"} - time() < 7 * 86400
         for: 10m

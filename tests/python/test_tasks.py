@@ -125,4 +125,13 @@ def test_which_mail_starts_a_drain(monkeypatch, tmp_path, delay, queue, due_in, 
         write(tmp_path / "ended", -ended_ago)
     settings = {"queue_directory": str(tmp_path), "queue_run_delay": delay}
     monkeypatch.setattr(instance, "setting", lambda _, name, cache: settings[name])
-    assert drain.is_due("", tmp_path / "ended", Cache()) == expected
+    assert drain.is_due("", tmp_path / "ended", tmp_path / "request", Cache()) == expected
+
+
+@pytest.mark.parametrize("requested_ago, expected", [(5, True), (20, False)])
+def test_a_repair_of_a_next_hop_ends_the_pause_after_an_earlier_drain(monkeypatch, tmp_path, requested_ago, expected):
+    for name, ago in (("deferred/A1", 1), ("ended", 10), ("request", requested_ago)):
+        write(tmp_path / name, -ago)
+    settings = {"queue_directory": str(tmp_path), "queue_run_delay": "300s"}
+    monkeypatch.setattr(instance, "setting", lambda _, name, cache: settings[name])
+    assert drain.is_due("", tmp_path / "ended", tmp_path / "request", Cache()) == expected

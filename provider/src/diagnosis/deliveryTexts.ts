@@ -71,7 +71,7 @@ export function diagnoseFinding(cib: Cib, place: Place, { cause, messages, secon
     case "bounces":
       return stalls(
         `the relay has bounced ${count} in the last ${describeAge(seconds)}, and has taken none since (${reason}). ` +
-          `Set soft_bounce = yes to keep further mail queued until the relay accepts it`,
+          `Have the relay accept this mail, and tell the senders, whose notices it may have refused too`,
       );
     case "limit":
       return stalls(

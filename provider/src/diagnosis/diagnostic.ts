@@ -86,6 +86,9 @@ export type DiagnosticCode =
   | "connections-paused"
   | "mail-waits"
   | "mail-stalls"
+  // A next hop refuses some nodes and serves others, or it refuses all.
+  | "node-refused"
+  | "hop-refuses"
   | "certificate-expiry"
   | "postfix-differs"
   | "postfix-uncompared"

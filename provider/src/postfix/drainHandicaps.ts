@@ -35,6 +35,7 @@ export const filelessAgents = new RegExp(
   ].join("|")})$`,
 );
 
+/** check/hops.py has the same. */
 const routingAgents = /:(IPsrcaddr|Route|iface-.*|awseip)$/;
 
 /** Returns the handicaps among the resources that are tied to Postfix. A drain does not use a spool. */

@@ -69,7 +69,7 @@ export async function judge(
     // Some clients or messages suffer now.
     ...describeRemarks(explanation, "network-fault"),
     ...explanation.smtp.flatMap(describeSmtpWarnings),
-    ...describeRemarks(explanation, "mail-stalls", "mail-waits"),
+    ...describeRemarks(explanation, "mail-stalls", "mail-waits", "hop-refuses", "node-refused"),
     // The next failure would be an outage.
     ...describeSummaries(explanation, "no-device-vote", "replica-fault"),
     ...describeRemarks(explanation, "unguarded-node", "stray-host", "outdated-files", "refused-unit"),

@@ -1,6 +1,8 @@
 /** `pulumi-pacemaker explain`: reports why a resource is not running, or why it runs on its node. */
 import { probeSmtp, probeStandbys } from "../../remotePostfix/intake";
 import { readDeliveries } from "../../remotePostfix/delivery";
+import { tryNextHops } from "../../remotePostfix/nextHops";
+import { diagnoseNextHops, withPublishedTrials } from "../../diagnosis/nextHops";
 import { readSpoolReplicas } from "../../remotePostfix/replicas";
 import { findUnmanagedServices, readServiceQueues } from "../../remotePostfix/unmanaged";
 import { inspectCluster, type LiveInspection } from "../../diagnosis/inspectCluster";
@@ -164,6 +166,7 @@ async function collectExplanation(
     queues,
     unmanaged,
     deliveries,
+    hops,
     replication,
     membership,
     network,
@@ -178,6 +181,7 @@ async function collectExplanation(
     counting,
     counting.then((found) => findUnmanagedServices(session, inspection, found)),
     counting.then((found) => readDeliveries(session, found)),
+    tryNextHops(session, inspection, ({ service }) => requested.has(service.id)),
     counting.then((found) => readSpoolReplicas(session, inspection, found)),
     inspectMembership(session, inspection.view),
     surveyNetwork(session, inspection, (id) => requested.has(id)),
@@ -196,6 +200,7 @@ async function collectExplanation(
     ...diagnoseNetwork(inspection, network),
     ...unconnected.map(diagnoseFailedConnection),
     ...diagnoseDeliveries(inspection, queues, deliveries),
+    ...hops.flatMap((trials) => diagnoseNextHops(withPublishedTrials(inspection, trials))),
     ...refusedUnits,
     ...outdated,
     ...differing.flatMap((one) => diagnoseDifferingNodes(session, one, outdatedNodes)),

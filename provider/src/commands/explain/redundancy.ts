@@ -107,7 +107,10 @@ function listLosses({ status }: ClusterInspection, explanation: Explanation, ids
 }
 
 /** The test that has just run comes last, because it names the cause. */
-function findUnfitNodes({ healthChecks, standbys }: Explanation, service: string): (readonly [string, string])[] {
+function findUnfitNodes(
+  { healthChecks, standbys, remarks }: Explanation,
+  service: string,
+): (readonly [string, string])[] {
   return [
     ...healthChecks
       .filter((verdict) => verdict.service === service && ["failed", "banned"].includes(verdict.result))
@@ -115,6 +118,9 @@ function findUnfitNodes({ healthChecks, standbys }: Explanation, service: string
         ({ node, check, reason }) =>
           [node, `the health check ${check} ${reason ? `says "${reason}"` : "has failed"}`] as const,
       ),
+    ...remarks
+      .filter(({ code, subject }) => code === "node-refused" && subject === service)
+      .flatMap(({ nodes = [] }) => nodes.map((node) => [node, "a next hop would not take the mail"] as const)),
     ...standbys
       .filter((probe) => probe.service === service)
       .flatMap((probe) => {

@@ -97,7 +97,7 @@ report_fault() {
   [ "$(attribute "$node" "${resource}_broken" --query)" != "$fault" ] || return
   attribute "$node" "${resource}_broken" --update "$fault"
   if is_health_check; then
-    withdraw _findings
+    withdraw _findings _hops
     is_banned || withdraw '' _grade _reason
   fi
   timeout 2 logger -p daemon.err -t "$resource" "the agent does not work: $fault (exit code $1)"
@@ -205,9 +205,10 @@ stop)
   end_process watcher
   end_process gatekeeper
   end_process reporter
+  end_process hop-tester
   if is_health_check; then
     [ "$(lasting_ban --query)" != banned ] || will_return || lasting_ban --delete
-    withdraw '' _grade _reason _alerts _findings _network
+    withdraw '' _grade _reason _alerts _findings _network _hops
     [ ! -e "$state/$resource.gatekeeper" ] || withdraw _gate
     timeout 10 nft delete table inet "pulumi-pacemaker-$resource-source" 2>/dev/null
   elif ! is_failover; then

@@ -7,6 +7,7 @@ import {
   type Verification,
 } from "../../remotePostfix/outsideCheck";
 import { checkIntake } from "../../await/intake";
+import { warnOfRefusingHops } from "../../await/nextHops";
 import type { StartedResources } from "../../await/start";
 import type { Cib } from "../../model/cib";
 import { findHotStandby } from "../../model/hotStandby";
@@ -80,7 +81,10 @@ export async function verifyStarted(
     const service = serviceToVerify(started.cib, inputs, started.node);
     await checkFromOutside(session, started.status, service, toVerification(inputs.verify));
   }
-  await checkIntake(session, started, inputs);
+  await Promise.all([
+    checkIntake(session, started, inputs),
+    warnOfRefusingHops(session, [inputs.resourceId, ...(inputs.members ?? [])], started),
+  ]);
 }
 
 /**

@@ -4,7 +4,7 @@ import time
 from typing import List, Tuple
 
 from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.check import alerts, comparison, recovery, replicas, unblock
+from pulumi_pacemaker.check import alerts, comparison, hops, recovery, replicas, unblock
 from pulumi_pacemaker.check.attempts import Attempts
 from pulumi_pacemaker.check.gatekeeping import Gatekeeping, Orders
 from pulumi_pacemaker.check.notes import Notes
@@ -15,6 +15,7 @@ from pulumi_pacemaker.decision.decide import Decision
 from pulumi_pacemaker.decision.evidence import State
 from pulumi_pacemaker.decision.facts import Attempt, Facts, Role
 from pulumi_pacemaker.decision.grades import Grade, serves_nobody
+from pulumi_pacemaker.decision.hops import refused_routes
 from pulumi_pacemaker.decision.situation import situation_of
 from pulumi_pacemaker.decision.verdicts import Verdict
 from pulumi_pacemaker.pacemaker import cluster
@@ -56,6 +57,7 @@ class Monitor:
                 unblock.review_deliveries(status, service, self.node, self.notes, timeout, self.cache)
             self.publish_findings()
             Sending(self.stepper, self.notes).review()
+            self.try_next_hops()
             self.publish_alerts()
         finally:
             self.notes.save()
@@ -132,11 +134,20 @@ class Monitor:
         if findings != published:
             cluster.publish(name, self.node, findings)
 
+    def try_next_hops(self) -> None:
+        facts = self.stepper.facts
+        if (self.settings.tests_intake or facts.own.hops) and self.notes.is_due("hops", hops.pause_of(facts)):
+            hops.publish_later(self.check, self.stepper.status, facts, self.cache)
+
     def publish_alerts(self) -> None:
         published = self.stepper.status.attributes(self.node).get(alerts.attribute_of(self.check), "")
         is_wanted = self.settings.tests_intake
-        if (is_wanted or published) and self.notes.is_due("alerts", alerts.PAUSE_SECONDS):
+        pause = hops.CALLED_SECONDS if self.is_refused() != ("hop-refuses" in published) else alerts.PAUSE_SECONDS
+        if (is_wanted or published) and self.notes.is_due("alerts", pause):
             alerts.publish_later(self.check, self.node, published, self.find_alerts if is_wanted else list)
+
+    def is_refused(self) -> bool:
+        return bool(refused_routes(self.stepper.facts.own.hops, self.stepper.facts.hops_of_peers()))
 
     def find_alerts(self) -> List[str]:
         facts = self.stepper.facts
@@ -145,6 +156,7 @@ class Monitor:
             "no-fencing": alerts.lacks_fencing_device(self.stepper.status.cib, self.node),
             "one-disk": replicas.is_on_one_disk(self.stepper.status.cib, self.settings.service),
             "refused-unit": alerts.has_refused_unit(self.stepper.status, self.settings.service),
+            "hop-refuses": self.is_refused(),
             "stuck-mail": alerts.has_stuck_mail(folder_of(self.attempts.unit(), self.cache), self.cache),
         }
         return [word for word, applies in found.items() if applies]

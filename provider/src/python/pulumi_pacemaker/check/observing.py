@@ -5,7 +5,7 @@ from functools import lru_cache, partial
 from typing import FrozenSet, Tuple
 
 from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.check import comparison
+from pulumi_pacemaker.check import comparison, hops
 from pulumi_pacemaker.check.brief import Brief, read_brief
 from pulumi_pacemaker.decision.facts import Facts, Node, Settings
 from pulumi_pacemaker.decision.grades import read_grade
@@ -49,9 +49,10 @@ def read_facts(status: cluster.Status, check: str, node: str, settings: Settings
             runs_check=name in status.checked,
             lacks_agent=name in without_agent - status.checked,
             is_outdated=any(one.get("attribute") in permanent for one in marks),
+            hops=hops.read_answers(attributes.get(hops.attribute_of(check), "")),
         )
 
-    published = {check, *(f"{check}_{one}" for one in ("grade", "reason", "findings", "network", "alerts"))}
+    published = {check, *(f"{check}_{one}" for one in ("grade", "reason", "findings", "network", "alerts", "hops"))}
 
     @lru_cache(maxsize=None)
     def place(allowed: FrozenSet[str]) -> str:

@@ -186,7 +186,8 @@ def yields_by_inference(situation: Situation, evidence: Evidence, delays: Delays
     rivals = situation.rivals(grade)
     if situation.facts.has_address():
         is_due = grade == Grade.LOST and has_come(now, delays.patient_until)
-        return is_due and situation.could_serve(one for one in rivals if one.report)
+        served = situation.served_instead()
+        return situation.could_serve(one for one in rivals if (is_due and one.report) or one.name in served)
     if fails(grade):
         return fails(evidence.inferred.grade) and situation.could_serve(rivals)
     return steps_back(situation, rivals)

@@ -85,7 +85,7 @@ def accept_verdict(memory: Memory, facts: Facts, now: float) -> Memory:
 
 def judge(situation: Situation, memory: Memory, now: float) -> Decision:
     facts, evidence, network = situation.facts, memory.evidence, situation.network
-    standings = [evidence.failure(), network, evidence.inferred, evidence.recent_failure()]
+    standings = [evidence.failure(), network, evidence.inferred, evidence.recent_failure(), situation.refusal()]
     grade = combined(*(one.grade for one in standings))
     inquiry, has_worse_postfix = bans.inquire(memory.inquiry, situation, evidence, grade, now)
     has_worse_network = fails(network.grade) and bans.has_better_network(situation, evidence, grade)

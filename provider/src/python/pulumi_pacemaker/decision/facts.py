@@ -1,9 +1,10 @@
 """What the sensors tell the decision. All times are seconds of the monotonic clock."""
 
 from enum import Enum
-from typing import Callable, FrozenSet, NamedTuple, Optional, Tuple
+from typing import Callable, Dict, FrozenSet, NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.decision.grades import Grade
+from pulumi_pacemaker.decision.hops import Answers
 from pulumi_pacemaker.decision.verdicts import Verdict
 from pulumi_pacemaker.network.attachment import Report
 
@@ -55,6 +56,7 @@ class Node(NamedTuple):
     runs_check: bool = True
     lacks_agent: bool = False
     is_outdated: bool = False
+    hops: Answers = {}
 
 
 class Fault(NamedTuple):
@@ -127,6 +129,9 @@ class Facts(NamedTuple):
 
     def has_address_elsewhere(self) -> bool:
         return self.holder not in ("", self.own.name)
+
+    def hops_of_peers(self) -> Dict[str, Answers]:
+        return {one.name: one.hops for one in self.peers if one.runs_check}
 
     def is_held_by_peer_with(self, verdict: Verdict) -> bool:
         return any(one.name == self.holder and one.verdict is verdict for one in self.peers)

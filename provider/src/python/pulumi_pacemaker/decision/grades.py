@@ -15,7 +15,8 @@ class Grade(IntEnum):
 
     # The grades of a doubted node.
     DOUBTED = 1
-    # It has lost a route or an address that clients may need, or Postfix has lately failed on this cold standby.
+    # It has lost a route or an address that clients may need, a next hop refuses it and serves another node, or Postfix
+    # has lately failed on this cold standby.
     LOST = 2
     # It has missed a rollout. Location scores place such a node, so this only keeps others from giving way to it.
     OUTDATED = 3

@@ -4,6 +4,7 @@ from typing import Dict, Iterable, List, NamedTuple
 
 from pulumi_pacemaker.decision.facts import Facts, Node
 from pulumi_pacemaker.decision.grades import Grade, Standing, combined, fails, implied_by
+from pulumi_pacemaker.decision.hops import witnesses, worse_routes
 from pulumi_pacemaker.decision.reach import grade_network
 from pulumi_pacemaker.decision.verdicts import Verdict
 
@@ -38,7 +39,17 @@ class Situation(NamedTuple):
     def has_standby(self) -> bool:
         verdict = Verdict.PASSED if self.facts.is_hot else Verdict.NONE
         ready = [one for one in self.facts.peers if one.runs_check and one.verdict is verdict]
-        return self.could_serve(one for one in ready if not fails(self.grades[one.name]))
+        served = [one for one in ready if not worse_routes(one.hops, self.facts.own.hops)]
+        return self.could_serve(one for one in served if not fails(self.grades[one.name]))
+
+    def served_instead(self) -> List[str]:
+        """The nodes that prove that a next hop refuses this node for its own sake."""
+        return witnesses(self.facts.own.name, self.facts.own.hops, self.facts.hops_of_peers())
+
+    def refusal(self) -> Standing:
+        """Such a node still takes mail and keeps it, so it is better than one that fails."""
+        served = " and ".join(self.served_instead())
+        return Standing(Grade.LOST, f"a next hop refuses this node, and serves {served}") if served else Standing()
 
 
 def situation_of(facts: Facts) -> Situation:

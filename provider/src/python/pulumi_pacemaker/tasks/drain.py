@@ -13,6 +13,7 @@ from typing import Any, List, Optional
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.library import shell_library
+from pulumi_pacemaker.delivery import retries
 from pulumi_pacemaker.pacemaker import cluster, ocf, ties
 from pulumi_pacemaker.postfix import instance, queued
 from pulumi_pacemaker.postfix.configuration import seconds_of
@@ -50,7 +51,7 @@ def stop(resource: str) -> None:
 
 def monitor(resource: str, cache: Cache) -> None:
     service, node, units = ocf.option("service"), ocf.option("CRM_meta_on_node"), settings()
-    if not units or not is_due(config_folder(cache), ended_file(resource), cache):
+    if not units or not is_due(config_folder(cache), ended_file(resource), retries.request_file(service), cache):
         return
     status = cluster.current_status(cache, "", service)
     # A Postfix that runs nowhere is about to start on some node, or is stopped on purpose.
@@ -66,10 +67,11 @@ def monitor(resource: str, cache: Cache) -> None:
     )
 
 
-def is_due(folder: str, ended: Path, cache: Cache) -> bool:
+def is_due(folder: str, ended: Path, request: Path, cache: Cache) -> bool:
     """Whether a running Postfix would have tried a message by now."""
     queue, now = instance.setting(folder, "queue_directory", cache), time.time()
-    pause = now - ended.stat().st_mtime if ended.exists() else now
+    ended_at, requested_at = (one.stat().st_mtime if one.exists() else 0 for one in (ended, request))
+    pause = now - ended_at if ended_at > requested_at else now
     if pause >= PICKUP_SECONDS and any(queued.messages(queue, *queued.FLOWING)):
         return True
     has_due_mail = any(one.due <= now for one in queued.messages(queue, "deferred"))

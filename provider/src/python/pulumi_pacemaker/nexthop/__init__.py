@@ -1,0 +1,1 @@
+"""Tests whether the fixed next hops would take mail from this node. No message is sent."""
