@@ -8,13 +8,14 @@ import os
 import re
 import subprocess
 import time
-from typing import Iterator, List, Set
+from typing import Dict, Iterator, List, Set
 
 from pulumi_pacemaker.base.owners import Process, output_of, sockets_on
 from pulumi_pacemaker.pacemaker import background
 from pulumi_pacemaker.rollout.daemons import await_rest, children_of, progress_of
 from pulumi_pacemaker.rollout.table import session_table
 from pulumi_pacemaker.tasks import resets, rules, smtpd, sockets
+from pulumi_pacemaker.tasks.progress import is_settled
 from pulumi_pacemaker.tasks.sockets import Client, Connection
 
 # How long the open sessions may take to end by themselves.
@@ -79,46 +80,85 @@ def stuck_in_command(sessions: List[Connection], filters: Set[str]) -> Set[Clien
     }
 
 
-def has_last_word(one: Connection) -> bool:
-    """Whether the client is sending its text, or waits for a reply."""
-    return one.seconds_since_received < one.seconds_since_sent
+def is_owed_reply(session: smtpd.Session) -> bool:
+    """Whether the client is sending its text, or smtpd is working on what it has sent.
+
+    The times alone cannot tell: the text may have come before the 354, or within the same tick of the kernel's clock.
+    """
+    return not session.is_waiting or session.connection.seconds_since_received < session.connection.seconds_since_sent
 
 
 class OldSessions:
     def __init__(self, daemons: List[Process], ports: List[int]) -> None:
         self.daemons = daemons
         self.ports = ports
+        self.filters: Set[str] = set()
         self.table = f"pulumi-pacemaker-rollout-{os.getpid()}-sessions"
-        self.open = sessions_of(daemons, ports)
+        self.open: Dict[Client, smtpd.Session] = {}
         # The clients that may go on until their next reply, each with the number of segments that it has got.
-        self.sending = {one.client: one.segments_sent for one in self.open if has_last_word(one)}
+        self.sending: Dict[Client, int] = {}
         # The reply that these wait for may depend on a new daemon.
         self.broken: Set[Client] = set()
+        # So may that of these, unless it is the reply to a message, which they would send again after a reset. It is
+        # kept back until smtpd has sent it. The transaction, which is recorded here, has then ended or not.
+        self.withheld: Dict[Client, str] = {}
+
+    def look(self) -> Dict[Client, smtpd.Session]:
+        return smtpd.sessions(sessions_of(self.daemons, self.ports), self.filters)
 
     def end(self, filters: Set[str]) -> None:
         """No daemon of the new configuration may be at work yet. A process stays until the sessions are gone."""
+        self.filters = filters
+        self.open = self.look()
         if not self.open:
             return
-        self.renew_table()
+        self.sending = {client: one.connection.segments_sent for client, one in self.open.items() if is_owed_reply(one)}
+        has_table = self.renew_table()
         await_rest([one for one in self.daemons if one.name == "smtpd"], REST_SECONDS)
-        self.broken = stuck_in_command(self.open, filters)
+        self.open = self.look()
+        stuck = stuck_in_command([one.connection for one in self.open.values()], self.filters)
+        self.withheld = {one: self.open[one].transaction for one in stuck if has_table and self.open[one].transaction}
+        self.broken = stuck - set(self.withheld)
         self.step()
         background.spawn(lambda: None, self.keep_up)
 
-    def renew_table(self) -> None:
-        finished = {one.client for one in self.open} - set(self.sending)
-        with contextlib.suppress(*TOOL_ERRORS):
-            rules.renew(self.table, session_table(self.ports, set(self.sending), finished, self.broken))
+    def renew_table(self) -> bool:
+        """Returns whether the table is in force."""
+        finished = set(self.open) - set(self.sending)
+        table = session_table(self.ports, set(self.sending), finished, self.broken, set(self.withheld))
+        try:
+            rules.renew(self.table, table)
+        except TOOL_ERRORS:
+            return False
+        return True
+
+    def judge_withheld(self) -> None:
+        for client, transaction in list(self.withheld.items()):
+            session = self.open.get(client)
+            if session is None or session.transaction != transaction:
+                del self.withheld[client]
+            elif session.is_waiting:
+                del self.withheld[client]
+                self.broken.add(client)
 
     def step(self) -> None:
-        self.open = sessions_of(self.daemons, self.ports)
+        self.open = self.look()
         self.sending = {
-            one.client: one.segments_sent for one in self.open if self.sending.get(one.client) == one.segments_sent
+            client: one.connection.segments_sent
+            for client, one in self.open.items()
+            if self.sending.get(client) == one.connection.segments_sent and is_owed_reply(one)
         }
-        self.broken &= {one.client for one in self.open}
-        self.renew_table()
-        broken = [one for one in self.open if one.client in self.broken]
-        idle = [one for one in self.open if not has_last_word(one) and one.silent_seconds >= RENEWAL_SECONDS]
+        self.judge_withheld()
+        self.broken &= set(self.open)
+        has_table = self.renew_table()
+        broken = [self.open[client].connection for client in self.broken]
+        idle = [
+            one.connection
+            for one in self.open.values()
+            if is_settled(one) and not is_owed_reply(one) and one.connection.silent_seconds >= RENEWAL_SECONDS
+            # The table ends a transaction at its next command, which cannot meet a message that is being queued.
+            if not (has_table and one.transaction)
+        ]
         with contextlib.suppress(*TOOL_ERRORS):
             resets.destroy(broken + idle)
             for one in broken:

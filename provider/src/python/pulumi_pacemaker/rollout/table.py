@@ -16,8 +16,13 @@ def going_to(clients: Set[Client], family: str) -> List[str]:
     return [f"{family} daddr . tcp dport {{ {listed} }}"] if listed else []
 
 
-def session_table(ports: List[int], sending: Set[Client], finished: Set[Client], broken: Set[Client]) -> str:
-    """Any command but QUIT resets a finished client. A reply finishes a sending one. A broken one gets no reply."""
+def session_table(
+    ports: List[int], sending: Set[Client], finished: Set[Client], broken: Set[Client], withheld: Set[Client]
+) -> str:
+    """Any command but QUIT resets a finished client. A reply finishes a sending one. A broken one gets no reply.
+
+    The reply to a withheld client is dropped, and the kernel repeats it until it passes.
+    """
     sets, outgoing = [], []
     incoming = [
         *(f"{one} tcp flags & syn == 0 {RESET}" for one in rules.coming_from(broken)),
@@ -28,6 +33,7 @@ def session_table(ports: List[int], sending: Set[Client], finished: Set[Client],
         replied = f"@replied_{family}"
         sets.append(f"set replied_{family} {{ type {kind} . inet_service; size 65535; flags dynamic; }}")
         outgoing += [f"{one} {DATA} {RESET}" for one in going_to(broken, family)]
+        outgoing += [f"{one} {DATA} drop" for one in going_to(withheld, family)]
         outgoing += [
             f"{one} {DATA} add {replied} {{ {family} daddr . tcp dport }}" for one in going_to(sending, family)
         ]
