@@ -2,7 +2,8 @@
  * Refuses a new component as a whole. Without a preview, Pulumi checks and creates its parts one by one. One part could
  * then adopt its object, or overwrite its files, before another one is refused, and a destroy would delete that object.
  * So the first `check` of a part checks all of them, as a preview would. It also does so if somebody serves at the
- * component's address already, even after a preview, which cannot ask a cluster that the same update forms.
+ * component's address already, or if a part expects a refusal, even after a preview, which cannot ask a cluster that the
+ * same update forms.
  */
 import { observeShared } from "../cluster/cibReader";
 import { haveCommonHost, type Connection } from "../common/connection";
@@ -58,7 +59,7 @@ async function checkIfAdopting(
   const observation = session.nodes.isReached ? await observeShared(session).catch(() => undefined) : undefined;
   if (!observation) return [];
   const isAdopting = !isPreviewed && parts.some((part) => isInCluster(deployment, observation.cib, part));
-  if (!isAdopting && !(await hasAddressInUse(deployment, session, parts))) return [];
+  if (!isAdopting && !(await mayBeRefused(deployment, session, parts))) return [];
   // A new part does not mean a new component: an update may add one, or create one again that an operator has deleted.
   const stored = await deployment.pulumi.storedResources();
   if (stored?.some((resource) => parts.some((part) => isStoredAs(resource, part)))) return [];
@@ -83,15 +84,21 @@ async function checkIfAdopting(
   return [];
 }
 
-/** Whether a node or another machine has an address of the parts. */
-async function hasAddressInUse(
-  { resourceTypes }: Deployment,
+/** Whether a node or another machine has an address of the parts, or a part of an update expects a refusal. */
+async function mayBeRefused(
+  { resourceTypes, pulumi }: Deployment,
   session: ClusterSession,
   parts: readonly ComponentPart[],
 ): Promise<boolean> {
   const addresses = parts.flatMap(({ type, inputs }) => resourceTypes.get(type)!.networkAddress?.(inputs) ?? []);
-  // The check of the address reports nodes that cannot be asked.
-  const answers = await Promise.all(addresses.map((address) => isAddressInUse(session, address).catch(() => false)));
+  const questions = [
+    ...addresses.map((address) => isAddressInUse(session, address)),
+    ...(pulumi.engine?.isUpdating() ? parts : []).flatMap(
+      ({ type, inputs }) => resourceTypes.get(type)!.mayRefuseComponent?.({ session, inputs: asInputs(inputs) }) ?? [],
+    ),
+  ];
+  // The checks of the parts report nodes that cannot be asked.
+  const answers = await Promise.all(questions.map((question) => question.catch(() => false)));
   return answers.includes(true);
 }
 

@@ -92,6 +92,11 @@ export interface Lifecycle<Given, Outputs> {
    * @throws PacemakerError if the change is not possible.
    */
   readonly reviewChange?: (request: ChangeRequest<Given, (Given & Outputs) | undefined>) => Promise<void>;
+  /**
+   * For a part of a new component: whether its `preflight` is likely to refuse. All parts are then checked before the
+   * first one is created. The inputs have not been validated yet.
+   */
+  readonly mayRefuseComponent?: (request: Request<Given>) => Promise<boolean>;
   /** Checks that the schema cannot make. Unlike `preflight`, it also runs for unchanged and partly unknown inputs. */
   readonly validate?: (request: ValidateRequest) => Promise<PacemakerError | undefined>;
   /**

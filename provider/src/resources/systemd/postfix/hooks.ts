@@ -4,13 +4,15 @@ import type { ResourceType } from "../../../lifecycle/resourceType";
 import { hasPostfixOfUnit } from "../../../postfix/stacks";
 import type { Inputs, UnitState } from "../schema";
 import { postfixInstanceOfResource, previewStrandedMail } from "./mailQueues";
-import { warnOfPostfixSetup } from "./setup";
+import { nodesMayDiffer, warnOfPostfixSetup } from "./setup";
 
 export const postfixHooks: Pick<
   ResourceType<Inputs, Partial<UnitState>>,
-  "isUsedByCluster" | "beforeAnyChange" | "previewWarnings"
+  "isUsedByCluster" | "mayRefuseComponent" | "beforeAnyChange" | "previewWarnings"
 > = {
   isUsedByCluster: (cib, { unit }) => hasPostfixOfUnit(cib, unit),
+
+  mayRefuseComponent: ({ session, inputs }) => nodesMayDiffer(session, inputs),
 
   async beforeAnyChange({ session, needsCluster, unprovenId }) {
     await takeEarlierIntake(session, needsCluster);

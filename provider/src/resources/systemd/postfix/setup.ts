@@ -46,32 +46,50 @@ function compareNodes(
 const listDifferences = (session: ClusterSession, differences: readonly SetupDifference[]): string =>
   quoteOutput(session, differences.map(({ text }) => text).join("\n"));
 
+/** Returns the instance whose nodes must agree, unless the service accepts differences. */
+const comparedInstance = (session: ClusterSession, service: Service): string | undefined =>
+  service.verifySync === false || session.isShadow ? undefined : postfixInstanceOfResource(service);
+
+/** Whether the nodes of a new service differ, as far as the declarations that are known so far can tell. */
+export async function nodesMayDiffer(session: ClusterSession, service: Service): Promise<boolean> {
+  const instance = comparedInstance(session, service);
+  const planned = instance === undefined ? undefined : await readPlannedSetups(session, instance);
+  return planned !== undefined && findSetupDifferences(planned.setups, planned).length > 0;
+}
+
 /**
- * Compares the online nodes with the one that serves today, as they would all be with the declared settings. A node that
- * cannot be read causes only a warning.
+ * Compares the online nodes as they would be with the declared settings. A node that cannot be read causes only a warning.
  *
- * @throws PacemakerError (conflict) if another node would treat mail differently, unless `verifySync` is false.
+ * @param servingNode the node that serves today, if there is one. The others are compared with it.
+ * @throws PacemakerError (conflict) if the nodes would treat mail differently, unless `verifySync` is false.
  */
-export async function assertSamePostfix(session: ClusterSession, service: Service, servingNode: string): Promise<void> {
-  const instance = postfixInstanceOfResource(service);
-  if (instance === undefined || service.verifySync === false || session.isShadow) return;
+export async function assertSamePostfix(
+  session: ClusterSession,
+  service: Service,
+  servingNode?: string,
+): Promise<void> {
+  const instance = comparedInstance(session, service);
+  if (instance === undefined) return;
   const all = compareNodes(session, service.resourceId, await readPlannedSetups(session, instance), servingNode);
-  const differences = all.filter(({ nodes }) => nodes.length > 0);
+  const differences = all.filter(({ nodes }) => servingNode === undefined || nodes.length > 0);
   if (differences.length === 0) return;
   const others = [...new Set(differences.flatMap(({ nodes }) => nodes))].sort();
+  const finding =
+    servingNode === undefined
+      ? "the nodes would treat mail differently"
+      : `${others.join(", ")} would treat mail differently from ${servingNode}, which serves now`;
   const usual =
     (differences.every(({ isOutside }) => isOutside)
       ? ""
       : `Declare these in the "postfix" input, which "pulumi-pacemaker adopt --postfix HOST" writes. `) +
     `To accept the differences, set "verifySync: false"`;
   throw refusedChange(
-    `${service.resourceId}: ${others.join(", ")} would treat mail differently from ${servingNode}, which serves now, even with the declared ` +
-      `settings:\n${listDifferences(session, differences)}\n` +
+    `${service.resourceId}: ${finding}, even with the declared settings:\n${listDifferences(session, differences)}\n` +
       `${adviseOnDifferences(differences, usual)}.`,
   );
 }
 
-/** Warns about differences between the nodes if `verifySync` is true. A new Postfix gets the warning unless it is false. */
+/** Warns about differences between the nodes if `verifySync` is true. An adopted Postfix gets the warning unless it is false. */
 export async function warnIfNodesDiffer(session: ClusterSession, service: Service, isNew = false): Promise<void> {
   const { resourceId } = service;
   // A preview passes the state, and the program may have another value.
