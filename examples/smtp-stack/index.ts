@@ -7,14 +7,8 @@ const config = new pulumi.Config();
 const smtp = new pacemaker.SmtpStack("smtp", {
   ip: config.require("ip"),
   cidrNetmask: config.requireNumber("cidrNetmask"),
-  // The cluster itself notices when Postfix crashes or hangs.
-  healthCheck: { acceptsMail: true, network: true },
   // In a planned move, open sessions get this long to finish, and new connections wait.
   gracePeriod: "10s",
-  // The cluster delivers the mail that waits on a passive node.
-  autoDrain: true,
-  // When a failed node returns, the stack stays where it is.
-  meta: { "resource-stickiness": 100 },
 });
 
 export const activeNode = smtp.activeNode;

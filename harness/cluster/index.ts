@@ -17,6 +17,6 @@ export {
 export { failedWith, nameOf, nothingChanged, succeeded, type Outcome } from "./pulumi";
 export { Sampler, type Misplacement, type Sample, type Watched } from "./sampler";
 export { shareFolder } from "./share";
-export { smtpStack } from "./stack";
+export { smtpStack, withOnly } from "./stack";
 export { bothSuites, oneSuite, onlyOn } from "./suites";
 export { during, eventually } from "./wait";

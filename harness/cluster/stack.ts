@@ -14,8 +14,24 @@ import {
 import { banner } from "./prober";
 import type { Sampler } from "./sampler";
 
+/**
+ * Returns the inputs of an SmtpStack that has only the features that `inputs` names. The others that are on by default
+ * are turned off, for a test of something else.
+ */
+export function withOnly(inputs: object = {}): object {
+  const { healthCheck, meta } = inputs as { healthCheck?: object | boolean; meta?: object };
+  return {
+    autoDrain: false,
+    ...inputs,
+    healthCheck:
+      typeof healthCheck === "object" ? { acceptsMail: false, network: false, ...healthCheck } : (healthCheck ?? false),
+    meta: { "resource-stickiness": "", ...meta },
+  };
+}
+
+/** Only the address, Postfix and their group. */
 const program = `
-const smtp = new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask });
+const smtp = new pacemaker.SmtpStack("smtp", { ...${JSON.stringify(withOnly())}, connection, ip, cidrNetmask });
 exports.activeNode = smtp.activeNode;
 exports.address = smtp.address;
 exports.endpoint = smtp.endpoint;

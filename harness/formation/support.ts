@@ -40,10 +40,11 @@ const fencing = new pacemaker.ClusterProperties("no-fencing", {
   properties: { "stonith-enabled": false },
 });`;
 
+/** The stack has no agents, unless `inputs` turns them on. */
 export const smtpAfterFencing = (inputs = ""): string => `
 new pacemaker.SmtpStack(
   "smtp",
-  { connection: cluster.connection, ip, cidrNetmask, ${inputs} },
+  { connection: cluster.connection, ip, cidrNetmask, healthCheck: false, autoDrain: false, ${inputs} },
   { dependsOn: fencing },
 );`;
 

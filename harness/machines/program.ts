@@ -1,5 +1,6 @@
 /** The programs for virtual machines, as JavaScript. */
 import { secondDiskDevice } from "../../lab";
+import { withOnly } from "../cluster";
 import { hostsOf } from "../formation/support";
 
 /** The quorum device's timeouts in examples/replicated-mail. */
@@ -21,7 +22,7 @@ export function sourceOf({ nodes = [1, 2], device = shortTimeouts, cluster = {},
   const fields = (inputs: object): string => JSON.stringify(inputs).slice(1, -1);
   const connection = (...numbers: number[]): string =>
     `connection: { privateKey: connection.privateKey, hosts: ${JSON.stringify(hostsOf(...numbers))} }`;
-  const smtp = { healthCheck: { acceptsMail: true }, spool: { replicate: secondDiskDevice }, ...stack };
+  const smtp = withOnly({ healthCheck: { acceptsMail: true }, spool: { replicate: secondDiskDevice }, ...stack });
   return `
 const cluster = new pacemaker.Cluster("mail", {
   ${connection(...nodes)},

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Lab, Suite } from "../../lab";
-import { eventually, freshLab, hotUnits, onEveryNode, onNode, whereAre } from "../cluster";
+import { eventually, freshLab, hotUnits, onEveryNode, onNode, whereAre, withOnly } from "../cluster";
 import { ours } from "../commands/command";
 
 const readPem = (name: string) => readFileSync(join(__dirname, "../certificates", `mail.${name}.pem`), "utf8");
@@ -15,8 +15,9 @@ export const tls = { key: readPem("key"), cert: readPem("cert") };
 
 export const fastestCheck = { interval: "1s", timeout: "1s", failures: 2 };
 
+/** The program of a stack that has only the features that `inputs` names. */
 export const program = (inputs: object) =>
-  `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, ...${JSON.stringify(inputs)} });`;
+  `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, ...${JSON.stringify(withOnly(inputs))} });`;
 
 export const sh = (lab: Lab, node: string, script: string) => onNode(lab, node, "/bin/sh", "-ec", script);
 

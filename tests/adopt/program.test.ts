@@ -30,7 +30,13 @@ describe("the program for a cluster", () => {
       assert.equal(
         programOf(fixture(suite, "cib-smtp.xml")),
         `// Resources
-new pacemaker.SmtpStack("smtp", { ip: "192.0.2.25", cidrNetmask: 24 });
+new pacemaker.SmtpStack("smtp", {
+  ip: "192.0.2.25",
+  cidrNetmask: 24,
+  meta: { "resource-stickiness": "" },
+  healthCheck: false,
+  autoDrain: false,
+});
 `,
       );
     });

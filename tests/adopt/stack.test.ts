@@ -210,7 +210,7 @@ const cases: Record<
     resources: string;
     constraints?: string;
     marks?: string;
-    /** Undefined: it is none. */
+    /** What the cluster has, as inputs. Undefined: it is no stack. */
     args: Partial<SmtpStackArgs> | undefined;
   }
 > = {
@@ -453,13 +453,27 @@ before(() =>
   }),
 );
 
+/** Returns the inputs of a stack that has only the given features: the other defaults are turned off. */
+function withOnly({ healthCheck, autoDrain, standby, ...others }: Partial<SmtpStackArgs>): object {
+  const { network, ...settings } = typeof healthCheck === "object" ? healthCheck : {};
+  return {
+    ip: "192.0.2.25",
+    cidrNetmask: 24,
+    meta: { "resource-stickiness": "" },
+    healthCheck: healthCheck ? { acceptsMail: false, ...(!network && { network: false }), ...settings } : false,
+    ...(!autoDrain && standby !== "hot" && { autoDrain: false }),
+    ...(standby && others.waitForQuorum !== false && { standby }),
+    ...others,
+  };
+}
+
 for (const [what, { resources, constraints, marks = "", args }] of Object.entries(cases))
   test(what, async () => {
     const cib = parseCib(cibWith(resources, { constraints: constraints ?? "" }).replace("</crm_config>", `${marks}$&`));
     const declarations = adoptCib(cib, new Map()).sections.flatMap((section) => section.declarations);
     const stack = buildStatements(declarations).find(({ className }) => className === "SmtpStack");
     if (args === undefined) return assert.equal(stack, undefined);
-    assert.deepEqual(stack?.inputs, { ip: "192.0.2.25", cidrNetmask: 24, ...args });
+    assert.deepEqual(stack?.inputs, withOnly(args));
 
     const made = new SmtpStack(stack.name, {
       connection: { hosts: ["192.0.2.11"] },
@@ -468,12 +482,29 @@ for (const [what, { resources, constraints, marks = "", args }] of Object.entrie
     await new Promise((resolve) => made.group.resourceId.apply(resolve));
     for (const { kind, id, inputs } of stack.parts) {
       const given = Object.entries(registered.get(id)!).filter(
-        ([name]) => name !== "connection" && !name.startsWith("__"),
+        ([name]) => !["connection", "crashReportIsOptional"].includes(name) && !name.startsWith("__"),
       );
       const { normalize } = resourceTypes.get(kind)!;
       assert.deepEqual(normalize(Object.fromEntries(given)), normalize({ ...inputs, resourceId: id }));
     }
   });
+
+test("a stack with all defaults is only an address, with its own stickiness or with that of the cluster", () => {
+  const pair = (value: string) =>
+    `<meta_attributes id="s"><nvpair id="s-1" name="resource-stickiness" value="${value}"/></meta_attributes>`;
+  const level = `<instance_attributes id="l"><nvpair id="l-1" name="OCF_CHECK_LEVEL" value="11"/></instance_attributes>`;
+  const all = joined(cold, check({ monitor: ["5s", "482s"] }), preference("smtp_service"), drain);
+  const resources = all.resources.replace(/(<op id="smtp_check-m"[^>]*)\/>/, `$1>${level}</op>`);
+  const { constraints } = all;
+  for (const text of [
+    cibWith(resources.replace("<operations>", `${pair("+01")}$&`), { constraints }),
+    cibWith(resources, { constraints, tags: `<rsc_defaults>${pair("100")}</rsc_defaults>` }),
+  ]) {
+    const declarations = adoptCib(parseCib(text), new Map()).sections.flatMap((section) => section.declarations);
+    const stack = buildStatements(declarations).find(({ className }) => className === "SmtpStack");
+    assert.deepEqual(stack?.inputs, { ip: "192.0.2.25", cidrNetmask: 24 });
+  }
+});
 
 test("neither a gate nor its marks are declared beside their stack", () => {
   const { resources, constraints } = withoutQuorum(joined(check(), hot, preference("smtp_ip")));
@@ -499,13 +530,7 @@ test("the agents of 0.3.0 are recognized, and their adoption updates their opera
   const cib = parseCib(cibWith(released, { constraints }));
   const declarations = adoptCib(cib, new Map()).sections.flatMap((section) => section.declarations);
   const stack = buildStatements(declarations).find(({ className }) => className === "SmtpStack");
-  assert.deepEqual(stack?.inputs, {
-    ip: "192.0.2.25",
-    cidrNetmask: 24,
-    healthCheck: {},
-    gracePeriod: "10s",
-    autoDrain: true,
-  });
+  assert.deepEqual(stack?.inputs, withOnly({ healthCheck: {}, gracePeriod: "10s", autoDrain: true }));
 
   const inputs = drainInputs("smtp_service");
   const declared = {
@@ -599,7 +624,7 @@ test("a stack and its health check are chosen together, by the id of either", ()
     for (const id of ["smtp-stack", "smtp_ip", "smtp_check", "smtp_check-clone"])
       assert.deepEqual(
         written(joined(stack, check()), [id]).map(({ className, inputs }) => [className, inputs.healthCheck]),
-        [["SmtpStack", {}]],
+        [["SmtpStack", { acceptsMail: false, network: false }]],
       );
   assert.deepEqual(
     written(joined(cold, check()), ["other"]).map(({ name }) => name),

@@ -58,7 +58,7 @@ test("the gate comes after the agents' files and before all other parts, and has
     service: "smtp_service",
     check: "smtp_check",
   });
-  assert.match(JSON.stringify(registered.get("smtp_check")!.operations), /"OCF_CHECK_LEVEL":2\b/);
+  assert.match(JSON.stringify(registered.get("smtp_check")!.operations), /"OCF_CHECK_LEVEL":12\b/);
 });
 
 test("a stack that waits for quorum has no gate", async () => {

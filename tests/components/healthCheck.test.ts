@@ -7,8 +7,8 @@ import { SmtpStack, type HealthCheckArgs } from "../../provider/src";
 afterEach(endProgram);
 
 const cases: [unknown, RegExp][] = [
-  [true, /healthCheck must be a plain object/],
-  [Promise.resolve({}), /healthCheck must be a plain object/],
+  ["off", /healthCheck must be false, a plain object/],
+  [Promise.resolve({}), /healthCheck must be false, a plain object/],
   [{ retries: 3 }, /has no field retries\. Its fields are interval, timeout/],
   [{ interval: "0s" }, /healthCheck\.interval is "0s", but must be a time/],
   [{ timeout: "1500ms" }, /healthCheck\.timeout is "1500ms"/],

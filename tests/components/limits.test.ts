@@ -16,6 +16,8 @@ test("SmtpStack passes maxDisruption to each child resource, and each child's ma
     cidrNetmask: 24,
     postfix: { main: { myhostname: "mx" } },
     maxDisruption: "reload",
+    healthCheck: false,
+    autoDrain: false,
   });
   await endProgram();
   const limited = ["mail_ip", "mail_service", "mail-stack"];

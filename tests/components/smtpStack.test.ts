@@ -5,7 +5,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { FloatingIp, SmtpStack, type SmtpStackArgs } from "../../provider/src";
 import { resourceInfoOf } from "../../provider/src/manifest/codec";
 
-const address = { ip: "192.0.2.25", cidrNetmask: 24 };
+// The cluster in memory has no files, and so no agents. defaults.test.ts tests the stack with them.
+const address = { ip: "192.0.2.25", cidrNetmask: 24, healthCheck: false, autoDrain: false };
 const secrets = ["privateKey", "privateKeyPassword", "password"] as const;
 
 afterEach(endProgram);
@@ -42,15 +43,12 @@ test("a stack from a program in another language has the same resources", async 
 test("declares an address, a service and their group", async () => {
   const { connection, registered, named, cluster } = startProgram();
   const stack = await make({ connection });
-  assert.deepEqual(
-    registered.map(({ type, name }) => [type, name]),
-    [
-      ["pacemaker:index:SmtpStack", "smtp"],
-      ["pulumi-nodejs:dynamic/pacemaker:FloatingIp", "smtp_ip"],
-      ["pulumi-nodejs:dynamic/pacemaker:SystemdResource", "smtp_service"],
-      ["pulumi-nodejs:dynamic/pacemaker:ResourceGroup", "smtp-stack"],
-    ],
-  );
+  assert.deepEqual(registered.map(({ type, name }) => [type, name]).sort(), [
+    ["pacemaker:index:SmtpStack", "smtp"],
+    ["pulumi-nodejs:dynamic/pacemaker:FloatingIp", "smtp_ip"],
+    ["pulumi-nodejs:dynamic/pacemaker:ResourceGroup", "smtp-stack"],
+    ["pulumi-nodejs:dynamic/pacemaker:SystemdResource", "smtp_service"],
+  ]);
   const [ip, service, group] = ["smtp_ip", "smtp_service", "smtp-stack"].map((name) => {
     const { __provider: text, ...inputs } = named(name).inputs;
     // What check takes away.
@@ -61,7 +59,14 @@ test("declares an address, a service and their group", async () => {
     assert.equal(typeof text, "string");
     return inputs;
   });
-  assert.deepEqual(ip, { connection, resourceId: "smtp_ip", ip: "192.0.2.25", cidrNetmask: 24, group: "smtp-stack" });
+  assert.deepEqual(ip, {
+    connection,
+    resourceId: "smtp_ip",
+    ip: "192.0.2.25",
+    cidrNetmask: 24,
+    group: "smtp-stack",
+    sticky: true,
+  });
   assert.deepEqual(service, {
     connection,
     resourceId: "smtp_service",
@@ -94,6 +99,7 @@ test("the three resources are children of the stack", async () => {
 test("passes each argument to the right resource", async () => {
   const { connection, named } = startProgram({ preview: true });
   new SmtpStack("mail", {
+    ...address,
     connection,
     ip: pulumi.output("2001:db8::25"),
     cidrNetmask: Promise.resolve(64),
@@ -122,7 +128,7 @@ for (const [ip, cidrNetmask, whole, endpoint] of [
 ] as const)
   test(`address and endpoint of ${ip}`, async () => {
     const { connection } = startProgram({ preview: true });
-    const stack = new SmtpStack("smtp", { connection, ip, cidrNetmask });
+    const stack = new SmtpStack("smtp", { ...address, connection, ip, cidrNetmask });
     assert.equal(await valueOf(stack.address), whole);
     assert.equal(await valueOf(stack.endpoint), endpoint);
   });
@@ -247,15 +253,12 @@ test("idPrefix keeps the ids of a renamed stack", async () => {
   const { connection, registered, cluster } = startProgram();
   const stack = new SmtpStack("mail", { ...address, connection, idPrefix: "smtp" });
   await valueOf(stack.group.resourceId);
-  assert.deepEqual(
-    registered.map(({ name, inputs }) => [name, inputs.resourceId]),
-    [
-      ["mail", undefined],
-      ["mail_ip", "smtp_ip"],
-      ["mail_service", "smtp_service"],
-      ["mail-stack", "smtp-stack"],
-    ],
-  );
+  assert.deepEqual(registered.map(({ name, inputs }) => [name, inputs.resourceId]).sort(), [
+    ["mail", undefined],
+    ["mail-stack", "smtp-stack"],
+    ["mail_ip", "smtp_ip"],
+    ["mail_service", "smtp_service"],
+  ]);
   assert.deepEqual(
     cluster.group("smtp-stack")?.members.map((member) => member.id),
     ["smtp_ip", "smtp_service"],

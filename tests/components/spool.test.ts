@@ -42,7 +42,7 @@ test("directory names another queue_directory", async () => {
 });
 
 test("a stack without a spool declares nothing for it", async () => {
-  assert.deepEqual(await declare("plain", {}), ["plain_ip", "plain_service"]);
+  assert.deepEqual(await declare("plain", { healthCheck: false, autoDrain: false }), ["plain_ip", "plain_service"]);
   const children = [...registered.keys()].filter((name) => name.startsWith("plain"));
   assert.deepEqual(children.sort(), ["plain", "plain-stack", "plain_ip", "plain_service"]);
 });

@@ -36,6 +36,7 @@ describe("examples/smtp-stack", () => {
       resourceId: "smtp_ip",
       ip: "192.0.2.25",
       cidrNetmask: 24,
+      sticky: true,
       monitorInterval: "30s",
       group: "smtp-stack",
     });
@@ -44,6 +45,7 @@ describe("examples/smtp-stack", () => {
       unit: "postfix",
       followWrapper: true,
       reportCrashes: true,
+      crashReportIsOptional: true,
       monitorInterval: "30s",
       group: "smtp-stack",
     });
@@ -55,7 +57,6 @@ describe("examples/smtp-stack", () => {
       resourceId: "smtp-stack",
       members: ["smtp_ip", "smtp_service"],
       listeningPorts: [25],
-      meta: { "resource-stickiness": 100 },
     });
     assert.deepEqual(group.after.sort(), [
       "smtp-smtp_agents",

@@ -56,11 +56,20 @@ test("an entry of requires is a unit, or an object whose settings may be Outputs
   assert.deepEqual(members, ["in_ip", "in_opendkim", "filter", "in_service"]);
 });
 
-test("a healthCheck that is one Output keeps acceptsMail", async () => {
-  const inputs = { ip: "192.0.2.28", cidrNetmask: 24, healthCheck: pulumi.output({ acceptsMail: true }) };
+test("a healthCheck that is one Output keeps its fields", async () => {
+  const inputs = { ip: "192.0.2.28", cidrNetmask: 24, healthCheck: pulumi.output({ network: false }) };
   const { state } = constructComponent(config, "out", "pacemaker:index:SmtpStack", inputs, {});
   await new Promise((resolve) => (state.group as ResourceGroup).id.apply(resolve));
   assert.match(JSON.stringify(inputsByName.get("out-out_check")), /"OCF_CHECK_LEVEL":"?10/);
+});
+
+test("a program in another language gets the defaults, and can turn them off", async () => {
+  for (const [name, switches] of Object.entries({ on: {}, off: { healthCheck: false, autoDrain: false } })) {
+    const inputs = { ip: "192.0.2.29", cidrNetmask: 24, ...switches };
+    const { state } = constructComponent(config, name, "pacemaker:index:SmtpStack", inputs, {});
+    await new Promise((resolve) => (state.group as ResourceGroup).id.apply(resolve));
+    for (const agent of ["check", "drain"]) assert.equal(ids.has(`${name}-${name}_${agent}`), name === "on");
+  }
 });
 
 test("the ids of an SmtpStack may be one Output, and an omitted id keeps its default", async () => {

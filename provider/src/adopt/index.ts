@@ -66,7 +66,7 @@ export function adoptCib(cib: Cib, agentActions: AgentActions): AdoptedProgram {
       .filter((object): object is Undeclared => !isDeclaration(object)),
   };
   const withChecksAdjusted = mapDeclarations(program, createHealthCheckAdjuster(allDeclarations(program)));
-  return mapDeclarations(withChecksAdjusted, createSmtpStackAdjuster(allDeclarations(withChecksAdjusted)));
+  return mapDeclarations(withChecksAdjusted, createSmtpStackAdjuster(cib, allDeclarations(withChecksAdjusted)));
 }
 
 export function allDeclarations({ sections }: AdoptedProgram): Declaration[] {

@@ -31,7 +31,7 @@ export function toRequiresEntry({ id, inputs }: Declaration, name: string, stack
     everyNode: false,
     resourceId: name + requiredServiceSuffix(unit),
     monitorInterval: stack.monitorInterval ?? defaultMonitorInterval,
-    reportCrashes: stack.healthCheck !== undefined,
+    reportCrashes: stack.healthCheck !== false,
   };
   const everyNode = inputs.standby === "hot" && stack.standby !== "hot";
   const settings = differingFrom(defaults, {

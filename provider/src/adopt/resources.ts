@@ -12,6 +12,8 @@ import type { ConvertedObject, Inputs } from "./declaration";
 import { fitDeclaration } from "./fit";
 import { convertOperations, convertMonitorAndTimeouts, type AgentActions } from "./operations";
 import { describeOperatorSettings, describeUndeclaredParts } from "./parts";
+import { hasMarkedStickiness } from "../marks/stickiness";
+import { stickiness } from "../model/markNames";
 import { toTypedValue, toTypedValues } from "../model/typedValues";
 import { omit } from "./spelling";
 
@@ -126,6 +128,7 @@ export function asAddressOrService(
       nic,
       options: toTypedValues(otherOptions),
       waitForFencing: isEarlyAddress(cib, primitive) ? false : undefined,
+      sticky: hasMarkedStickiness(primitive) || undefined,
       ...timing.inputs,
     },
   };
@@ -134,9 +137,10 @@ export function asAddressOrService(
 const isEarlyAddress = (cib: Cib, { id, meta, options }: Primitive): boolean =>
   isMarkedAddress(cib, id) && (meta.requires === quorumOnly.requires || detectsDuplicate(options));
 
-/** Returns the meta attributes of a FloatingIp or a SystemdResource, without the one that `waitForFencing` stands for. */
+/** Returns the meta attributes of a FloatingIp or a SystemdResource, without the ones that `waitForFencing` and `sticky` stand for. */
 export function metaOfMember(cib: Cib, primitive: Primitive, meta: Inputs): Inputs {
-  return isEarlyAddress(cib, primitive) && !detectsDuplicate(primitive.options) ? omit(meta, "requires") : meta;
+  const isEarly = isEarlyAddress(cib, primitive) && !detectsDuplicate(primitive.options);
+  return omit(meta, ...(isEarly ? ["requires"] : []), ...(hasMarkedStickiness(primitive) ? [stickiness] : []));
 }
 
 /**

@@ -1,7 +1,10 @@
 /** Recognizes groups of a floating IP and Postfix that can be declared as an SmtpStack. */
 import { isDeepStrictEqual } from "node:util";
+import { hasStickiness } from "../marks/stickiness";
+import type { Cib } from "../model/cib";
 import { quorumOnly } from "../model/earlyTakeover";
 import { indexBy, indexById, type Lookup } from "../model/lookup";
+import { stickiness } from "../model/markNames";
 import { networkAgents } from "../model/networkMembers";
 import { networkMembersIn, stackAgentId } from "../model/stackAgents";
 import { hotStandbyMeta } from "../postfix/hotStandby";
@@ -35,10 +38,11 @@ const isPostfix = ({ inputs }: Declaration) => /^postfix(@|$)/.test(String(input
 
 /**
  * Returns a function that gives a service or group the inputs that an SmtpStack would give it (`unit`, `followWrapper`,
- * `listeningPorts`, `requires`, `requiredBy`), if an SmtpStack can express its group. Other declarations are returned
+ * `listeningPorts`, `requires`, `requiredBy`, and `sticky` for the address), if an SmtpStack can express its group. Other declarations are returned
  * unchanged.
  */
 export function createSmtpStackAdjuster(
+  cib: Cib,
   declarations: readonly Declaration[],
 ): (declaration: Declaration) => Declaration {
   const hasSinglePostfix = declarations.filter(isPostfix).length === 1;
@@ -52,7 +56,11 @@ export function createSmtpStackAdjuster(
       ] as const;
       if (!toSmtpStackInputs(address, ...parts, required, check, network)) return [];
       const services = required.map((part) => withInputs(part, { requiredBy: service.id }));
-      return [...parts, ...services].map((part) => [part.id, part] as const);
+      // The stack adds no stickiness to a cluster that has one, so the program need not turn that default off.
+      const isSticky = hasStickiness(cib, address.id) && !(stickiness in Object(group.inputs.meta));
+      return [...parts, ...services, ...(isSticky ? [withInputs(address, { sticky: true })] : [])].map(
+        (part) => [part.id, part] as const,
+      );
     }),
   );
   return (declaration) => {
@@ -146,7 +154,9 @@ export function findSmtpStacks(declarations: readonly Declaration[]): AdoptedSmt
         inputs: {
           ...inputs,
           ...agents.inputs,
-          ...(required.length > 0 && { requires: required.map((part) => toRequiresEntry(part, name, inputs)) }),
+          ...(required.length > 0 && {
+            requires: required.map((part) => toRequiresEntry(part, name, { ...inputs, standby: group.inputs.standby })),
+          }),
           ...(Object.keys(ids).length > 0 && { ids }),
         },
         parts: [address, ...required, service, group, ...(check?.parts ?? []), ...agents.parts],
@@ -174,6 +184,7 @@ function toSmtpStackInputs(
     monitorInterval: addressInterval,
     meta: addressMeta,
     waitForFencing,
+    sticky,
     ...otherAddressInputs
   } = address.inputs;
   const { unit, followWrapper, monitorInterval, timeouts, ...otherServiceInputs } = service.inputs;
@@ -199,7 +210,9 @@ function toSmtpStackInputs(
   const serviceMeta = { ...(standby !== undefined && hotStandbyMeta), ...(isEarly && quorumOnly) };
   const isExpressible =
     (!isEarly ||
-      (check?.inputs.network === true && required.every(({ inputs }) => "requires" in Object(inputs.meta)))) &&
+      (check !== undefined &&
+        check.inputs.network !== false &&
+        required.every(({ inputs }) => "requires" in Object(inputs.meta)))) &&
     cidrNetmask !== undefined &&
     isDeepStrictEqual(otherAddressInputs, common) &&
     isDeepStrictEqual(addressMeta, declaredStandby && meta) &&
@@ -230,14 +243,14 @@ function toSmtpStackInputs(
       cidrNetmask,
       nic,
       unit: followWrapper === true ? undefined : unit,
-      standby: declaredStandby,
-      meta,
+      standby: check?.hasGate ? undefined : declaredStandby,
+      meta: sticky ? meta : { [stickiness]: "", ...meta },
       monitorInterval,
       ipMonitorInterval: addressInterval === monitorInterval ? undefined : (addressInterval ?? defaultMonitorInterval),
       timeouts,
       listeningPorts: isDeepStrictEqual(listeningPorts, defaultPorts) ? undefined : listeningPorts,
       members: extraMembers.length > 0 ? extraMembers : undefined,
-      healthCheck: check?.inputs,
+      healthCheck: check ? (Object.keys(check.inputs).length > 0 ? check.inputs : undefined) : false,
       waitForFencing,
       waitForQuorum: check?.hasGate ? false : undefined,
     }).filter(([, value]) => value !== undefined),

@@ -16,7 +16,7 @@ import { findAgentObjects } from "./agentObjects";
 import type { Declaration, Inputs } from "./declaration";
 
 export interface AdoptedAgents {
-  /** `gracePeriod` and `autoDrain`, as far as the stack has them. */
+  /** `gracePeriod` and `autoDrain`, as far as they differ from the defaults. */
   readonly inputs: Inputs;
   /** The `listeningPorts` that `gracePeriod` has been declared with. */
   readonly ports?: readonly number[];
@@ -50,7 +50,7 @@ export function asStackAgents(owner: AgentsOwner, lookUpById: Lookup<Declaration
   const isValid = Number.isInteger(seconds) && seconds >= 1 && seconds <= maxGraceSeconds;
   const grace = isValid ? findAll(graceObjects(owner, seconds, ports)) : undefined;
   return {
-    inputs: { ...(grace && { gracePeriod: `${seconds}s` }), ...(drain && { autoDrain: true }) },
+    inputs: { ...(grace && { gracePeriod: `${seconds}s` }), ...(!drain && !isHot && { autoDrain: false }) },
     ...(grace && { ports }),
     parts: [...(grace ?? []), ...(drain ?? [])],
   };

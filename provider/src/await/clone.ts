@@ -85,7 +85,8 @@ export async function waitForClone(
     );
     return findCloneInstances(status, primitiveIds);
   }
-  if (isEarlyAgent(cib, clone?.content ?? "")) return findCloneInstances(status, primitiveIds);
+  if (clone?.meta["clone-max"] === "0" || isEarlyAgent(cib, clone?.content ?? ""))
+    return findCloneInstances(status, primitiveIds);
   const explain = async (current: ClusterStatus) =>
     diagnoseNotStarted(current, cib, primitiveIds, await collectEvidence(session));
   const started = await waitAfterEarlyProbes(session, {

@@ -12,8 +12,8 @@ export const healthCheckDefaults = {
   interval: "5s",
   timeout: "3s",
   failures: 3,
-  acceptsMail: false,
-  network: false,
+  acceptsMail: true,
+  network: true,
 } as const;
 
 /** Returns the transient node attribute that one of our agents sets for as long as it does not work itself. */

@@ -22,3 +22,6 @@ export const movingMark = "pulumi-moves-to";
  * The value is the node on which it was found. See marks/serving.ts.
  */
 export const servingMark = "pulumi-serves-on";
+
+/** The meta attribute whose value can be a mark. See marks/stickiness.ts. */
+export const stickiness = "resource-stickiness";

@@ -210,6 +210,12 @@ export function clearMeta(
   return deleteByXPath(removalXPath(sets, pairFilter));
 }
 
+/** Removes a meta attribute with this value from the primitives for which the XPath `condition` holds. */
+export function clearMetaValue(condition: string, name: string, value: string): PcsCommand {
+  const sets = `//primitive[${condition}]/meta_attributes`;
+  return deleteByXPath(removalXPath(sets, `@name="${name}" and @value="${value}"`));
+}
+
 /**
  * Removes instance or meta attributes from one resource, and deletes the sets that become empty. Sets with a rule and
  * sets that an `id-ref` points to are not changed.

@@ -1,8 +1,9 @@
 /** Constructs component resources for programs in other languages. */
 import * as pulumi from "@pulumi/pulumi";
 import type { ConstructResult } from "@pulumi/pulumi/provider";
+import { inputError } from "../sdk/components/errorWithoutStack";
 import { SmtpStack } from "../sdk/components/smtpStack";
-import type { SmtpStackArgs } from "../sdk/components/stackArgs";
+import type { HealthCheckArgs, SmtpStackArgs } from "../sdk/components/stackArgs";
 import { spoolFields } from "../sdk/components/spool";
 import { configuredConnection } from "./configuration";
 import { schema } from "./schema";
@@ -19,7 +20,7 @@ const postfixFields = fieldsOf<SmtpStackArgs["postfix"]>({
   files: true,
   trial: true,
 });
-const healthCheckFields = fieldsOf<SmtpStackArgs["healthCheck"]>({
+const healthCheckFields = fieldsOf<HealthCheckArgs>({
   interval: true,
   timeout: true,
   failures: true,
@@ -46,7 +47,7 @@ export function constructComponent(
     ...inputs,
     connection: inputs.connection ?? configuredConnection(config),
     postfix: splitOutput(inputs.postfix, postfixFields),
-    healthCheck: splitOutput(inputs.healthCheck, healthCheckFields),
+    healthCheck: splitOutput(withoutLateSwitch(name, inputs.healthCheck), healthCheckFields),
     spool: splitOutput(inputs.spool, spoolFields),
   } as unknown as SmtpStackArgs;
   const stack = new SmtpStack(name, args, {
@@ -65,6 +66,16 @@ export function constructComponent(
 const pinPluginVersion =
   ({ version }: PluginConfig): pulumi.ResourceTransformation =>
   ({ props, opts }) => ({ props, opts: { ...opts, version } });
+
+/** An Output is taken for the settings of a check, so it comes too late to turn the check off. */
+function withoutLateSwitch(name: string, healthCheck: unknown): unknown {
+  if (!pulumi.Output.isInstance(healthCheck)) return healthCheck;
+  return healthCheck.apply((given) => {
+    if (given === false)
+      throw inputError(`${name}: "healthCheck: false" must be a plain value, and not an output or a secret.`);
+    return given ?? {};
+  });
+}
 
 /** Turns an Output of an object into an object of Outputs: the component must know at once whether the input is set. */
 function splitOutput(input: unknown, fields: readonly string[]): unknown {

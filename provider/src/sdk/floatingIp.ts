@@ -20,6 +20,12 @@ export interface FloatingIpArgs extends MemberArgs, GateArgs, PlacementArgs {
    * address of such a stack. An IPv6 address still waits, unless it has the option `nodad`. Default true.
    */
   waitForFencing?: pulumi.Input<boolean | undefined>;
+  /**
+   * Whether the address stays on its node when another one returns. It gets a `resource-stickiness` of 1, which every
+   * preference outweighs, for as long as neither it, its group nor the resource defaults have another. An `SmtpStack`
+   * sets this for its address. Default false.
+   */
+  sticky?: pulumi.Input<boolean | undefined>;
 }
 
 /** The outputs of the resource, in addition to its inputs. */

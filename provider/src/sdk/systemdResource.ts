@@ -51,6 +51,11 @@ export interface SystemdResourceArgs extends MemberArgs, GateArgs, PlacementArgs
    * does not restart the service; on Debian 12, a running Postfix is reloaded once. Default false.
    */
   reportCrashes?: pulumi.Input<boolean | undefined>;
+  /**
+   * Whether `reportCrashes` only warns if the unit has no main process, or if `maxDisruption` forbids the reload. An
+   * `SmtpStack` sets this for its services. Default false: the change is refused.
+   */
+  crashReportIsOptional?: pulumi.Input<boolean | undefined>;
 }
 
 /** The outputs of the resource, in addition to its inputs. */

@@ -1,5 +1,6 @@
 /** Decides which pending changes go into one transaction, and collects the pcs commands of each. */
 import { planStartupMark } from "../../marks/earlyTakeover";
+import { planYieldingStickiness } from "../../marks/stickiness";
 import type { Cib } from "../../model/cib";
 import { writeClusterMarks, type PcsCommand } from "../../pcs/commands";
 import type { Observation } from "../observation";
@@ -105,15 +106,16 @@ export function orderCommands(planned: readonly PlannedChange[], cib: Cib): { ch
   const all = planned.flatMap(({ change, commands }) => commands.map((command) => ({ change, command })));
   const marking = all.filter(({ command }) => command.clusterMarks);
   const marks = Object.fromEntries(marking.flatMap(({ command }) => Object.entries(command.clusterMarks!)));
+  const closing = [planStartupMark, planYieldingStickiness].flatMap((plan) =>
+    plan(
+      cib,
+      all.map(({ command }) => command),
+    ),
+  );
   return [
     ...all.filter(({ command }) => !command.deletesResource && !command.clusterMarks),
     ...marking.slice(0, 1).map(({ change }) => ({ change, command: writeClusterMarks(marks) })),
     ...all.filter(({ command }) => command.deletesResource),
-    ...all.slice(-1).flatMap(({ change }) =>
-      planStartupMark(
-        cib,
-        all.map(({ command }) => command),
-      ).map((command) => ({ change, command })),
-    ),
+    ...all.slice(-1).flatMap(({ change }) => closing.map((command) => ({ change, command }))),
   ];
 }

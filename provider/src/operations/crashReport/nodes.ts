@@ -21,6 +21,8 @@ export interface CrashReportTarget {
   readonly dropped: readonly string[];
   /** Whether Pacemaker already manages `unit`. If not, the unit is stopped and started anyway, and needs no reload. */
   readonly isRegistered: boolean;
+  /** Whether a running Postfix is left without the reload, so that systemd finds its master only at the next start. */
+  readonly skipsReload?: boolean;
 }
 
 /** The changes that one node needs. */
@@ -50,7 +52,7 @@ export const needsInstall = ({ files, reloads }: CrashReportNodePlan): boolean =
 
 /** Works out which files each node needs to have installed or removed. Runs one read-only command per node. */
 export async function planCrashReport(target: CrashReportTarget): Promise<CrashReportPlan> {
-  const { session, resource, unit, dropped, isRegistered } = target;
+  const { session, resource, unit, dropped, isRegistered, skipsReload } = target;
   const desiredFiles = unit === undefined ? [] : crashReportFiles(resource, unit);
   const units = [...(unit === undefined ? [] : [unit]), ...dropped];
   const { nodes, down } = await inspectFilesOnAllNodes(session, resource, resource, {
@@ -69,7 +71,8 @@ export async function planCrashReport(target: CrashReportTarget): Promise<CrashR
       files: planFiles({ files: desiredFiles, builds: [] }, Object.fromEntries(observedFiles)),
       mainProcess,
       hasOtherOnFail: reports[1]?.words.trim() === "yes",
-      reloads: mainProcess === "after-reload" && isRegistered && at.nodesRunning(resource).includes(at.node),
+      reloads:
+        mainProcess === "after-reload" && isRegistered && !skipsReload && at.nodesRunning(resource).includes(at.node),
       dropped: dropped.filter((droppedUnit) =>
         crashReportPaths(resource, droppedUnit).some((path) => files[path]?.sha256),
       ),
@@ -95,7 +98,7 @@ export async function installCrashReport(plan: CrashReportPlan): Promise<readonl
     }
     return [];
   }
-  const instance = isRegistered ? postfixInstanceOfUnit(unit) : undefined;
+  const instance = isRegistered && !plan.skipsReload ? postfixInstanceOfUnit(unit) : undefined;
   // Every node checks for itself whether it needs the reload, because Postfix may have moved since the plan was made.
   const argv = [daemonReload, ...(instance === undefined ? [] : [trackPostfixMasterCommand(unit, instance)])];
   return rollOut(

@@ -1,6 +1,7 @@
 /** The FloatingIp resource type: an IP address that the agent ocf:heartbeat:IPaddr2 manages. */
 import { define } from "../../lifecycle/define";
 import { addressTraits } from "../../manifest/traits";
+import { planStickiness } from "../../marks/stickiness";
 import type { FloatingIpOutputs } from "../../sdk/floatingIp";
 import { declaredAddress } from "../primitives/declaredAddress";
 import { primitiveLifecycle } from "../primitives/lifecycle";
@@ -13,7 +14,10 @@ import { checkAddressTakeover } from "./takeover";
 
 const { delete: deleteAddress, ...lifecycle } = primitiveLifecycle<Inputs>({
   toDeclaredPrimitive,
-  planBeside: planEarlyTakeover,
+  planBeside: (cib, inputs, previous) => [
+    ...planEarlyTakeover(cib, inputs, previous),
+    ...planStickiness(cib, inputs.resourceId, inputs, previous),
+  ],
   assertNoConflict: assertNewAddressIsFree,
   checkOnNodes,
   findServingNode: checkAddressTakeover,

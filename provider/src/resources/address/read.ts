@@ -4,6 +4,7 @@ import { findCommonStartedNode } from "../../await/start";
 import { observeShared } from "../../cluster/cibReader";
 import type { StateRequest } from "../../lifecycle/resourceType";
 import type { Properties } from "../../manifest/inputs";
+import { hasStickiness, hidesStickiness } from "../../marks/stickiness";
 import { isInNetworkNamespace } from "../../model/addresses";
 import type { Primitive } from "../../model/cib";
 import { sameAddress } from "../../model/network";
@@ -46,6 +47,7 @@ export async function readAddress({ session, state }: StateRequest<State>): Prom
     options: readOptions(session, primitive, state),
     timeouts: readTimeouts(primitive, state.timeouts),
     waitForFencing: readWaitForFencing(cib, primitive, state),
+    sticky: state.sticky && hasStickiness(cib, primitive.id) && !hidesStickiness(cib, primitive.id),
     ...readMetaState(primitive, state),
     ...(isHealthy && passesVerify ? {} : { incomplete: true }),
     activeNode: state.group === undefined ? status.resources.get(state.resourceId)?.nodes[0] : undefined,

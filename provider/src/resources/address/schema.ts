@@ -1,7 +1,7 @@
 /** The inputs and the state of a FloatingIp. */
 import { z } from "zod";
 import { inputsOf } from "../../lifecycle/define";
-import { attributes, checkOwnId, checkPrefix, ip, networkInterface, prefix } from "../../lifecycle/schema";
+import { attributes, checkOwnId, checkPrefix, flag, ip, networkInterface, prefix } from "../../lifecycle/schema";
 import type { FloatingIpArgs, FloatingIpOutputs } from "../../sdk/floatingIp";
 import { maxDisruptionSchema, memberSchema } from "../commonSchema";
 
@@ -17,6 +17,7 @@ export const schema = inputsOf<FloatingIpArgs>()({
     nic: hasOwnInput,
   }).optional(),
   waitForFencing: z.boolean({ error: "must be true or false" }).optional(),
+  sticky: flag.optional(),
   ...maxDisruptionSchema,
   ...memberSchema,
 })

@@ -5,8 +5,9 @@ import { replacedId } from "../../lifecycle/replacements";
 import { asStrings } from "../../lifecycle/schema";
 import { heldElsewhere, withClone } from "../../manifest/queries";
 import { holdsWaitingForGroup, removeHolds } from "../../marks/holds";
+import { planStickinessAfterGroup } from "../../marks/stickiness";
 import type { Cib } from "../../model/cib";
-import { stagedMark } from "../../model/markNames";
+import { stagedMark, stickiness } from "../../model/markNames";
 import { isAbandoned } from "../../operations/marks/abandonedGroup";
 import { restoreContainerCommands } from "../../operations/marks/restore";
 import { recordStartBlockers } from "../../operations/marks/startBlockers";
@@ -56,6 +57,9 @@ export function planColdGroup(
 ): Plan {
   const { resourceId: id, members } = inputs;
   const ownConstraints = [wanted, baseline].flatMap((group) => everyNodeBindings({ id, everyNode: group?.everyNode }));
+  const losesStickiness = stickiness in (baseline?.meta ?? {}) && !(stickiness in wanted.meta);
+  const isSticky = (member: string): boolean =>
+    (session.program.declaredAs("floatingIp", member) as { sticky?: boolean } | undefined)?.sticky === true;
   return ({ cib }, createdInBatch) => {
     const blockers = recordStartBlockers(session, cib, [id, ...members], createdInBatch);
     // Members that run already cannot wait for the group's constraints.
@@ -66,6 +70,7 @@ export function planColdGroup(
       ...planGroupOrHotStandby(cib, { ...wanted, awaits }, baseline, (constraint) =>
         session.program.isDeclared(constraint),
       ),
+      ...(losesStickiness ? planStickinessAfterGroup(cib, members.filter(isSticky)) : []),
       ...restoreContainerCommands(session, cib, id, replacedId(session, inputs), createdInBatch),
       ...removeHolds(holdsWaitingForGroup(cib, id)),
     ];

@@ -17,6 +17,8 @@ import { asPacemakerError } from "../../cluster/nodes/nodeSet";
 import type { Warn } from "../../common/reporter";
 import { PacemakerError, refusedChange } from "../../common/errors";
 import { fullUnitName } from "../../model/unit";
+import { effectiveDisruptionLimit } from "../../preview/disruption/error";
+import { exceedsLimit } from "../../preview/effects";
 import { limitRolloutDisruption } from "../files/lifecycle";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -34,6 +36,7 @@ export interface CrashReportState {
 export interface ServiceState extends CommonInputs, CrashReportState {
   readonly unit: string;
   readonly reportCrashes?: boolean | undefined;
+  readonly crashReportIsOptional?: boolean | undefined;
   readonly maxDisruption?: unknown;
   readonly registeredUnit?: string | undefined;
   readonly pendingNodes?: readonly string[] | undefined;
@@ -52,6 +55,12 @@ export interface Registration {
 function unitsWithFiles(state: ServiceState | undefined): string[] {
   if (state?.crashReportUnits) return state.crashReportUnits;
   return state?.reportCrashes ? [state.registeredUnit ?? state.unit] : [];
+}
+
+/** Whether the reports wait for the next start of the unit, because `maxDisruption` forbids a reload. */
+function skipsReload({ crashReportIsOptional, maxDisruption }: ServiceState): boolean {
+  const limit = crashReportIsOptional ? effectiveDisruptionLimit(maxDisruption) : undefined;
+  return limit !== undefined && exceedsLimit({ what: "reloads" }, limit);
 }
 
 /** Whether `reportCrashes` is set, or files of an earlier run may remain. Otherwise no node needs to be queried. */
@@ -82,6 +91,7 @@ export async function checkCrashReport(
     unit: wantedUnit,
     dropped: unitsWithFiles(previous).filter((other) => other !== wantedUnit),
     isRegistered,
+    skipsReload: skipsReload(inputs),
   }).catch((error: unknown) => {
     if (!(error instanceof PacemakerError) || error.kind !== "rights") throw error;
     // Rethrow as a conflict so that the preview fails. It would report a "rights" error only as a warning.
@@ -96,7 +106,12 @@ export async function checkCrashReport(
     plan.nodes.map(({ at }) => ({ ...at.inspection, node: at.node })),
   );
   const withoutMainProcess = formatNodesWhere(plan, (node) => node.mainProcess === "never");
-  if (withoutMainProcess !== "")
+  if (withoutMainProcess !== "" && inputs.crashReportIsOptional)
+    warn(
+      resource,
+      `a crash of ${fullUnitName(unit)} is not reported at once on ${withoutMainProcess}, because the unit has no main process.`,
+    );
+  else if (withoutMainProcess !== "")
     throw refusedChange(
       `${resource}: reportCrashes cannot work for ${fullUnitName(unit)} on ${withoutMainProcess}: the unit has no main process, so systemd ` +
         `does not notice a crash. Set unit to the service that runs the daemon, or remove reportCrashes.`,
@@ -107,6 +122,12 @@ export async function checkCrashReport(
       resource,
       `systemd does not know the main process of ${fullUnitName(unit)} on ${withUnknownMainProcess}, so a crash is reported only when all its ` +
         `processes have ended. Set PIDFile in the unit.`,
+    );
+  const notReloaded = formatNodesWhere(plan, (node) => node.mainProcess === "after-reload");
+  if (plan.skipsReload && isRegistered && notReloaded !== "")
+    warn(
+      resource,
+      `a crash on ${notReloaded} is reported at once only after the next start of ${fullUnitName(unit)}, because maxDisruption forbids a reload.`,
     );
   warnOfOtherOnFail(plan, warn);
   const assertAllowed = limitRolloutDisruption(resource, inputs.maxDisruption, resource);
@@ -252,7 +273,14 @@ export async function readCrashReport(session: ClusterSession, state: ServiceSta
   const [unit = state.unit] = unitsWithFiles(state);
   let plan: CrashReportPlan;
   try {
-    plan = await planCrashReport({ session, resource, unit, dropped: [], isRegistered: true });
+    plan = await planCrashReport({
+      session,
+      resource,
+      unit,
+      dropped: [],
+      isRegistered: true,
+      skipsReload: skipsReload(state),
+    });
   } catch (error) {
     session.reporter.warn(
       resource,

@@ -26,6 +26,7 @@ export const schema = inputsOf<SystemdResourceArgs>()({
   strandedMail: strandedMail.optional(),
   verifySync: flag.optional(),
   reportCrashes: flag.optional(),
+  crashReportIsOptional: flag.optional(),
   ...maxDisruptionSchema,
   ...memberSchema,
 })

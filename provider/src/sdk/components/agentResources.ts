@@ -10,7 +10,7 @@ import {
   reprobeCommand,
   type DrainSettings,
 } from "../../postfix/agent/files";
-import { Clone } from "../clone";
+import { Clone, type CloneArgs } from "../clone";
 import type { ConnectionArgs } from "../connection";
 import type { FloatingIp } from "../floatingIp";
 import { Primitive, type PrimitiveArgs } from "../primitive";
@@ -37,8 +37,8 @@ export interface AgentOwner {
  * @param options those of the files, with the resources before which nothing may be installed
  */
 export function declareAgentFiles(
-  { name, parent, connection, args, ids: { check, service } }: StackContext,
-  drain: pulumi.Input<DrainSettings> | undefined,
+  { name, parent, connection, args, healthCheck, ids: { check, service } }: StackContext,
+  drain: pulumi.Output<DrainSettings | undefined> | undefined,
   options: pulumi.CustomResourceOptions,
 ): AgentOwner | undefined {
   const hasGrace = args.gracePeriod !== undefined;
@@ -48,7 +48,7 @@ export function declareAgentFiles(
     ...(args.waitForQuorum === false ? (["gate"] as const) : []),
   ];
   const agents = [
-    ...(args.healthCheck ? [check] : []),
+    ...(healthCheck ? [check] : []),
     ...tasks.map((task) => deriveFromId(service, (id) => stackAgentId(id, task))),
   ];
   if (agents.length === 0) return undefined;
@@ -123,9 +123,18 @@ export function declareAgent(
 }
 
 /** Declares an agent's primitive, and the clone that runs it on every node. */
-export function declareClonedAgent(owner: AgentOwner, agent: AgentIdentity, inputs: AgentInputs): Clone {
+export function declareClonedAgent(
+  owner: AgentOwner,
+  agent: AgentIdentity,
+  inputs: AgentInputs,
+  meta?: CloneArgs["meta"],
+): Clone {
   const { connection, adopt, parent } = owner;
   const resource = declareAgent(owner, agent, inputs);
   const resourceId = deriveFromId(agent.id, hotStandbyCloneId);
-  return new Clone(`${agent.name}-clone`, { connection, adopt, resourceId, resource }, { parent });
+  return new Clone(
+    `${agent.name}-clone`,
+    { connection, adopt, resourceId, resource, ...(meta && { meta }) },
+    { parent },
+  );
 }

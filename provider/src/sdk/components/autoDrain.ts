@@ -27,39 +27,46 @@ function chooseAmong(
   );
 }
 
-/** Whether the stack gets the task "drain". In hot standby, each node's own Postfix delivers its mail. */
-export const wantsAutoDrain = ({ autoDrain, standby }: SmtpStackArgs): boolean =>
-  autoDrain === true && standby !== "hot";
-
-/** @throws RunError if the input is invalid, or if a drain could not run the required services. */
-export function validateAutoDrain(name: string, args: SmtpStackArgs, required: readonly RequiredServiceArgs[]): void {
-  if (typeof (args.autoDrain ?? false) !== "boolean")
-    throw refusal(name, "must be true or false, and cannot be an Output");
-  const doubtful = wantsAutoDrain(args) ? chooseAmong(required).doubtful.map(({ unit }) => `"${unit}"`) : [];
-  if (doubtful.length > 0)
-    throw refusal(
-      name,
-      `would run Postfix's milters and filters without ${doubtful.join(", ")}, which they may need, and which runs on one ` +
-        `node only. Set everyNode for it in requires, or remove autoDrain`,
-    );
+/** Returns why the task "drain" cannot work, as the rest of a sentence that begins with "autoDrain". */
+export function findDrainObstacle(
+  unit: string | undefined,
+  required: readonly RequiredServiceArgs[],
+): string | undefined {
+  if (unit !== undefined && postfixInstanceOfUnit(unit) === undefined)
+    return `needs a unit of Postfix, such as "postfix" or "postfix@mx", but unit is ${JSON.stringify(unit)}`;
+  const doubtful = chooseAmong(required).doubtful.map((service) => `"${service.unit}"`);
+  if (doubtful.length === 0) return undefined;
+  return (
+    `would run Postfix's milters and filters without ${doubtful.join(", ")}, which they may need, and which runs on one ` +
+    `node only. Set everyNode for it in requires`
+  );
 }
 
-/** @param requiredIds the id of each entry of `required` */
+/** @throws RunError if the input is invalid, or asks for a drain that could not run the required services. */
+export function validateAutoDrain(name: string, args: SmtpStackArgs, required: readonly RequiredServiceArgs[]): void {
+  if (typeof (args.autoDrain ?? true) !== "boolean")
+    throw refusal(name, "must be true or false, and cannot be an Output");
+  const obstacle = args.autoDrain && args.standby !== "hot" && findDrainObstacle(undefined, required);
+  if (obstacle) throw refusal(name, `${obstacle}, or remove autoDrain`);
+}
+
+/**
+ * Without settings, the task does nothing. That is the case if `unit` is an Output that names no unit of Postfix.
+ *
+ * @param requiredIds the id of each entry of `required`
+ */
 export function drainSettings(
   { name, args, ids }: StackContext,
   required: readonly RequiredServiceArgs[],
   requiredIds: readonly pulumi.Input<string>[],
-): pulumi.Output<DrainSettings> {
+): pulumi.Output<DrainSettings | undefined> {
   const { unit = "postfix" } = args;
   return deriveFromReferences(
     { spool: ids.spool, unitName: unit, serviceIds: [...requiredIds] },
     ({ spool, unitName, serviceIds }) => {
       const instance = postfixInstanceOfUnit(unitName);
-      if (instance === undefined)
-        throw refusal(
-          name,
-          `needs a unit of Postfix, such as "postfix" or "postfix@mx", but unit is ${JSON.stringify(unitName)}`,
-        );
+      if (instance === undefined && args.autoDrain) throw refusal(name, findDrainObstacle(unitName, required)!);
+      if (instance === undefined) return undefined;
       const services = chooseAmong(required).copied.map(({ index }) => serviceIds[index]!);
       return {
         instance,

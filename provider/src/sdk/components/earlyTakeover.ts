@@ -2,10 +2,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import { quorumOnly } from "../../model/earlyTakeover";
 import { inputError } from "./errorWithoutStack";
+import { findNetworkTestSwitch } from "./networkTest";
 import type { SmtpStackArgs } from "./stackArgs";
 
 /** @throws RunError if the input is invalid, or if the stack needs the wait. */
-export function validateWaitForFencing(name: string, { waitForFencing, spool, healthCheck }: SmtpStackArgs): void {
+export function validateWaitForFencing(name: string, args: SmtpStackArgs): void {
+  const { waitForFencing, spool } = args;
   if (typeof (waitForFencing ?? true) !== "boolean")
     throw inputError(`${name}: waitForFencing must be true or false, and cannot be an Output.`);
   if (waitForFencing !== false) return;
@@ -14,9 +16,10 @@ export function validateWaitForFencing(name: string, { waitForFencing, spool, he
       `${name}: a stack with a spool must wait for the fencing, because the lost node may still write to the queue. ` +
         `Remove "waitForFencing: false".`,
     );
-  if (healthCheck?.network !== true)
+  const conflict = findNetworkTestSwitch(args);
+  if (conflict)
     throw inputError(
-      `${name}: "waitForFencing: false" needs "healthCheck: { network: true }", as a plain value. That check announces the ` +
+      `${name}: "waitForFencing: false" needs the network test, so remove ${conflict}. The health check announces the ` +
         `address until the lost node is fenced. Otherwise a router could go on sending clients to that node.`,
     );
 }

@@ -11,6 +11,7 @@ import type { Primitive } from "../primitive";
 import { declareAgent, identifyTask, type AgentOwner } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { inputError } from "./errorWithoutStack";
+import { findNetworkTestSwitch } from "./networkTest";
 import { addressAndMembers } from "./members";
 import type { SmtpStackArgs } from "./stackArgs";
 import type { StackContext } from "./stackContext";
@@ -25,9 +26,10 @@ export function validateWaitForQuorum(name: string, args: SmtpStackArgs): void {
       `${name}: a stack with a spool needs quorum and fencing, because two nodes could write to the queue. ` +
         `Remove "waitForQuorum: false".`,
     );
-  if (args.standby !== "hot" || args.healthCheck?.network !== true)
+  const conflict = args.standby === "hot" ? findNetworkTestSwitch(args) : "standby";
+  if (conflict)
     throw inputError(
-      `${name}: "waitForQuorum: false" needs 'standby: "hot"' and "healthCheck: { network: true }", as plain values. ` +
+      `${name}: "waitForQuorum: false" implies hot standby and the network test, so remove ${conflict}. ` +
         `Each node must deliver its own queue, and the health check decides which node takes the address.`,
     );
   if (args.waitForFencing !== undefined)

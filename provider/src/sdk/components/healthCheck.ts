@@ -10,6 +10,7 @@ import {
   healthCheckPreference,
 } from "../../model/healthCheck";
 import { healthCheckOperations, type HealthCheckTiming } from "../../model/healthCheckOperations";
+import { postfixInstanceOfUnit } from "../../postfix/instance";
 import { ColocationConstraint } from "../colocationConstraint";
 import type { FloatingIp } from "../floatingIp";
 import { LocationConstraint } from "../locationConstraint";
@@ -18,7 +19,7 @@ import { deriveFromId } from "./deriveFromId";
 import { inputError } from "./errorWithoutStack";
 import { bindGate } from "./gate";
 import type { StackContext } from "./stackContext";
-import type { HealthCheckArgs } from "./stackArgs";
+import type { HealthCheckArgs, SmtpStackArgs } from "./stackArgs";
 
 const isValidDuration = (value: unknown): boolean =>
   typeof value === "string" && isPcsDuration(value) && isInRange(parseDuration(value)! / 1000, 3600);
@@ -45,11 +46,12 @@ const fieldRules: Readonly<Record<string, readonly [string, (value: unknown) => 
  * @throws RunError that names the invalid field.
  */
 export function validateHealthCheck(name: string, given: unknown): void {
+  if (typeof given === "boolean") return;
   const isPending = (value: unknown): boolean => pulumi.Output.isInstance(value) || value instanceof Promise;
   const isObject = typeof given === "object" && !Array.isArray(given);
   if (!isObject || given === null || isPending(given))
     throw inputError(
-      `${name}: healthCheck must be a plain object, such as {}, or be left out. Its fields may be Outputs.`,
+      `${name}: healthCheck must be false, a plain object such as { failures: 2 }, or be left out. Its fields may be Outputs.`,
     );
   for (const [field, value] of Object.entries(given)) {
     if (!Object.hasOwn(fieldRules, field))
@@ -62,17 +64,22 @@ export function validateHealthCheck(name: string, given: unknown): void {
   }
 }
 
+/** Whether the program has asked for the check, itself or by an input that needs it. Only then is an obstacle an error. */
+export const isCheckRequested = ({ healthCheck, waitForQuorum, waitForFencing }: SmtpStackArgs): boolean =>
+  Boolean(healthCheck) || waitForQuorum === false || waitForFencing === false;
+
 /**
- * Throws if the stop timeout is below 10 s. `postfix stop` waits 5 s for a hung master process before it kills it, and
- * Pacemaker fences the node if the stop times out.
+ * Returns why the stack cannot have a check, given its stop timeout and its `listeningPorts`. `postfix stop` waits 5 s
+ * for a hung master process before it kills it.
  */
-function assertStopTimeoutIsLongEnough(name: string, stop: string | undefined): void {
+export function findCheckObstacle(stop: string | undefined, ports?: readonly unknown[]): string | undefined {
   const minStopTimeoutMs = 10_000;
   if ((parseDuration(String(stop)) ?? minStopTimeoutMs) < minStopTimeoutMs)
-    throw inputError(
-      `${name}: timeouts.stop is ${JSON.stringify(stop)}, but must be at least "10s" with healthCheck. ` +
-        `A hung Postfix takes more than 5 s to stop, and Pacemaker fences a node on which a stop times out.`,
+    return (
+      `timeouts.stop is ${JSON.stringify(stop)}, but must be at least "10s" with healthCheck. ` +
+      `A hung Postfix takes more than 5 s to stop, and Pacemaker fences a node on which a stop times out`
     );
+  return ports?.length === 0 ? "listeningPorts names no port to test" : undefined;
 }
 
 /**
@@ -81,20 +88,29 @@ function assertStopTimeoutIsLongEnough(name: string, stop: string | undefined): 
 function resolveSettings(
   name: string,
   args: HealthCheckArgs,
-  { listeningPorts, args: { timeouts, waitForQuorum } }: StackContext,
-): pulumi.Output<HealthCheckTiming & { port: number }> {
-  const inputs = pulumi.all([pulumi.output(args), listeningPorts, pulumi.output(timeouts)]);
-  return inputs.apply(([healthCheck, ports, serviceTimeouts]) => {
+  { listeningPorts, args: stack }: StackContext,
+): pulumi.Output<HealthCheckTiming & { port: number; canRun: boolean }> {
+  const inputs = pulumi.output({
+    healthCheck: args,
+    ports: listeningPorts,
+    timeouts: stack.timeouts,
+    unit: stack.unit,
+  });
+  return inputs.apply(({ healthCheck, ports, timeouts, unit = "postfix" }) => {
     validateHealthCheck(name, healthCheck);
-    assertStopTimeoutIsLongEnough(name, serviceTimeouts?.stop);
+    const isRequested = isCheckRequested(stack);
+    // A check that the program has asked for has its own default port.
+    const obstacle = findCheckObstacle(timeouts?.stop, isRequested ? undefined : ports);
+    if (obstacle && isRequested) throw inputError(`${name}: ${obstacle}.`);
     return {
+      canRun: !obstacle,
       interval: healthCheck.interval ?? healthCheckDefaults.interval,
       timeout: parseDuration(healthCheck.timeout ?? healthCheckDefaults.timeout)! / 1000,
       failures: healthCheck.failures ?? healthCheckDefaults.failures,
       port: healthCheck.port ?? defaultCheckPort(ports),
-      acceptsMail: healthCheck.acceptsMail ?? healthCheckDefaults.acceptsMail,
+      acceptsMail: healthCheck.acceptsMail ?? (!obstacle && postfixInstanceOfUnit(unit) !== undefined),
       network: healthCheck.network ?? healthCheckDefaults.network,
-      hasGate: waitForQuorum === false,
+      hasGate: stack.waitForQuorum === false,
     };
   });
 }
@@ -111,7 +127,7 @@ export function declareHealthCheck(
 ): BindAgents {
   const { name, connection, adopt, parent } = owner;
   const { ids } = stack;
-  const { ip, standby, spool } = stack.args;
+  const { ip, standby, spool, timeouts, listeningPorts } = stack.args;
   const settings = resolveSettings(name, args, stack);
   const check = identifyAgent(owner, ids.check, "check");
   const { port, timeout, failures } = settings;
@@ -121,7 +137,12 @@ export function declareHealthCheck(
     operations: settings.apply(healthCheckOperations),
     meta: pulumi.output(stack.listeningPorts).apply(healthCheckMeta),
   };
-  const clone = declareClonedAgent(owner, check, inputs);
+  // An Output can reveal an obstacle after the check has been declared by default. Its clone then has no instance.
+  const isCertain = isCheckRequested(stack.args) || (timeouts === undefined && listeningPorts === undefined);
+  const cloneMeta = isCertain
+    ? undefined
+    : settings.canRun.apply((canRun) => (canRun ? undefined : { "clone-max": 0 }));
+  const clone = declareClonedAgent(owner, check, inputs, cloneMeta);
   const ban = new LocationConstraint(
     `${check.name}-banned`,
     {

@@ -82,6 +82,7 @@ export function declareRequiredServices(
       resourceId: entry.resourceId ?? prefixedId(suffix),
       monitorInterval: entry.monitorInterval ?? defaults.monitorInterval,
       reportCrashes: entry.reportCrashes ?? defaults.reportCrashes,
+      crashReportIsOptional: entry.reportCrashes === undefined ? defaults.crashReportIsOptional : undefined,
       // In cold standby there is no migration threshold, so Pacemaker restarts a failed service at once, on any node.
       meta: withoutWait(
         stack.args,

@@ -9,8 +9,9 @@ import type { PostfixConfiguration } from "../postfixConfiguration";
 import { ResourceGroup } from "../resourceGroup";
 import { SystemdResource } from "../systemdResource";
 import { declareAgentFiles } from "./agentResources";
-import { declareAutoDrain, drainSettings, validateAutoDrain, wantsAutoDrain } from "./autoDrain";
+import { declareAutoDrain, drainSettings, validateAutoDrain } from "./autoDrain";
 import { declareConfiguration } from "./configuration";
+import { chooseFeatures, warnOfMissingDefaults, withImpliedStandby } from "./defaults";
 import { validateWaitForFencing } from "./earlyTakeover";
 import { validateWaitForQuorum, withGate } from "./gate";
 import { declareGracePeriod, validateGracePeriod } from "./gracePeriod";
@@ -27,8 +28,11 @@ import type { RequiredServiceArgs, SmtpStackArgs } from "./stackArgs";
  *
  * The address starts before Postfix, and stops after it. Postfix's own unit is stopped and disabled on every node,
  * because only Pacemaker may start it. `pulumi up` succeeds when both run on one node, the address is on it, and port
- * 25, or each of `listeningPorts`, is open there. With `healthCheck.acceptsMail`, Postfix must also accept mail, unless
- * it had the same fault before the change. Otherwise the update fails and says what it found.
+ * 25, or each of `listeningPorts`, is open there. Postfix must also accept mail, unless it had the same fault before the
+ * change or `healthCheck.acceptsMail` is off. Otherwise the update fails and says what it found.
+ *
+ * By default, the address leaves a node whose Postfix or network fails, the mail of a passive node is delivered, and a
+ * node that returns does not take the address back. See `healthCheck`, `autoDrain` and `meta`.
  *
  * @example
  * new SmtpStack("smtp", { connection, ip: "192.0.2.25", cidrNetmask: 24 });
@@ -60,12 +64,14 @@ export class SmtpStack extends pulumi.ComponentResource {
   readonly configuration: PostfixConfiguration | undefined;
 
   constructor(name: string, args: SmtpStackArgs, options?: pulumi.ComponentResourceOptions) {
+    args = withImpliedStandby(args);
     const requires = validateArgs(name, args);
     // The arguments are not passed on, because the state would then store them a second time.
     super("pacemaker:index:SmtpStack", name, {}, options);
-    const stack = stackContext(name, args, this);
+    const stack = stackContext(name, args, chooseFeatures(args, requires), this);
     const placement = { connection: stack.connection, prefers: args.prefers, avoids: args.avoids };
     validatePlacementArgs(name, { ...placement, resourceId: stack.ids.ip });
+    warnOfMissingDefaults(name, args, requires, this);
     const endParts = collectParts(this, stack.connection);
 
     // 1. The address. A spool or a gate comes first, because its checks can refuse the whole stack.
@@ -83,10 +89,10 @@ export class SmtpStack extends pulumi.ComponentResource {
     // 2. The service, after everything that must exist when Postfix starts.
     const required = declareRequiredServices(stack, requires, spool ? [address, spool.files] : [address]);
     const configuration = args.postfix && declareConfiguration(stack, args.postfix, required, afterChecks);
-    const draining = wantsAutoDrain(args) ? drainSettings(stack, requires, required.ids) : undefined;
+    const draining = stack.hasDrain ? drainSettings(stack, requires, required.ids) : undefined;
     const owner = gated ?? declareAgentFiles(stack, draining, afterChecks);
     const grace = owner && args.gracePeriod !== undefined ? declareGracePeriod(owner, stack) : undefined;
-    const check = owner && args.healthCheck && declareHealthCheck(owner, stack, args.healthCheck, address);
+    const check = owner && stack.healthCheck && declareHealthCheck(owner, stack, stack.healthCheck, address);
     const drain = owner && draining && declareAutoDrain(owner, stack);
     // A node that cannot run the agents refuses their files, before Postfix is taken over.
     const needs = [spool?.files, required.services, configuration, owner?.files, gated?.gate];

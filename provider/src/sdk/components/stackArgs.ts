@@ -26,15 +26,16 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    */
   postfix?: PostfixArgs | undefined;
   /**
-   * Makes the cluster itself notice when Postfix crashes or hangs. systemd reports a crash at once, and a monitor holds
-   * an SMTP dialogue with Postfix. If that fails repeatedly, the address moves to a node where it passes. This installs
-   * a resource agent and a systemd drop-in on every node. Default: Pacemaker only asks systemd whether the unit is
-   * active.
+   * Makes the cluster itself notice when Postfix crashes, hangs or takes no mail, and when a node loses its network.
+   * systemd reports a crash at once, and a monitor holds an SMTP dialogue with Postfix. If that fails repeatedly, the
+   * address moves to a node where it passes. This installs a resource agent and a systemd drop-in on every node. False:
+   * Pacemaker only asks systemd whether the unit is active. Only its fields can be Outputs. Default: on, unless
+   * `timeouts.stop` is below 10 s or `listeningPorts` is empty.
    *
    * @example
-   * healthCheck: { acceptsMail: true, network: true }
+   * healthCheck: { interval: "4s", timeout: "1s", failures: 2 }
    */
-  healthCheck?: HealthCheckArgs | undefined;
+  healthCheck?: HealthCheckArgs | boolean | undefined;
   /**
    * Lets clients wait during a planned move or restart. New connections to `listeningPorts` wait until Postfix takes
    * mail again. Open sessions, and the delivery of their mail, get at most this time to finish: whole seconds, up to
@@ -49,8 +50,9 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
   gracePeriod?: pulumi.Input<string> | undefined;
   /**
    * Whether the cluster delivers the mail that waits on a node where Postfix does not run, as `queues --drain` does.
-   * This installs a resource agent on every node. It has no effect in hot standby, and cannot be an Output. Default
-   * false: such mail waits until Postfix runs on that node again.
+   * This installs a resource agent on every node. It has no effect in hot standby, and cannot be an Output. False:
+   * such mail waits until Postfix runs on that node again. Default: on, unless `unit` is not Postfix's, or a drain
+   * cannot run the services of `requires`. True refuses such a stack.
    */
   autoDrain?: boolean | undefined;
   /**
@@ -64,7 +66,7 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
   /**
    * False: the cluster has neither quorum nor fencing, so two machines are enough, and the last node that lives takes
    * mail. A node that has lost its peers takes the address only if it reaches its network and no other machine serves
-   * there. Two nodes may have the address for some seconds, each with its own queue. This needs hot standby and
+   * there. Two nodes may have the address for some seconds, each with its own queue. This implies hot standby and
    * `healthCheck.network`. It is refused with storage, a watchdog or a fencing device, and if the cluster has other
    * resources that need quorum or fencing. Changing it restarts nothing. It cannot be an Output. Default true.
    */
@@ -132,12 +134,14 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    * "cold": Postfix runs on the node that holds the address, and nowhere else. "hot": Postfix runs on every node, as
    * the clone `NAME_service-clone`, and only the address moves, to a node where Postfix is healthy. A planned
    * failover is then shorter than a second, and each node goes on delivering its own queue. Hot standby needs
-   * `inet_interfaces = all`. Changing this input does not interrupt the service. Default "cold".
+   * `inet_interfaces = all`. Changing this input does not interrupt the service. Default "cold", and "hot" with
+   * `waitForQuorum: false`.
    */
   standby?: pulumi.Input<StandbyKind | undefined>;
   /**
    * The meta attributes of the group, or in hot standby of Postfix's clone. If `standby` is set, the address has them
-   * too. Default: none.
+   * too. Default: the address has a `resource-stickiness` of 1, unless this input, the resource defaults or an operator
+   * have set one. With the value "", the stack sets none.
    *
    * @example
    * meta: { "resource-stickiness": 100 }
@@ -217,18 +221,19 @@ export type SmtpStackMember =
       place?: pulumi.Input<"beforeAddress" | "afterAddress" | "before" | "after" | undefined>;
     };
 
-/** How the cluster checks that Postfix answers. `{}` takes the defaults. */
+/** How the cluster checks that Postfix answers. Each field has a default. */
 export interface HealthCheckArgs {
   /**
    * Whether a node is healthy only if it would accept a remote client's message. The check then holds such a client's
    * dialogue, which delivers nothing, and has a hung service of `requires` restarted. A
-   * change that stops the stack from accepting mail fails. Default false: Postfix only has to greet and answer NOOP.
+   * change that stops the stack from accepting mail fails. False: Postfix only has to greet and answer NOOP. Default
+   * true, if `unit` is one of Postfix.
    */
   acceptsMail?: pulumi.Input<boolean | undefined>;
   /**
    * Whether the address leaves a node that has lost its link or its default route, or whose port passes no frames for
    * `timeout`, if another node is better. For another route or address, it leaves after five minutes, by a planned move.
-   * Changing this restarts nothing. Default false.
+   * Changing this restarts nothing. Default true.
    */
   network?: pulumi.Input<boolean | undefined>;
   /** The pause between two checks, in whole seconds. Default "5s". */
@@ -264,7 +269,7 @@ export interface RequiredServiceArgs {
   meta?: pulumi.Input<Record<string, pulumi.Input<AttributeValue>> | undefined>;
   /** Whether to use the real instance if `unit` is only a wrapper. Default false. */
   followWrapper?: pulumi.Input<boolean | undefined>;
-  /** Whether systemd tells Pacemaker at once when the service ends. Default: true if the stack has a `healthCheck`. */
+  /** Whether systemd tells Pacemaker at once when the service ends. Default: true if the stack has a health check. */
   reportCrashes?: pulumi.Input<boolean | undefined>;
 }
 

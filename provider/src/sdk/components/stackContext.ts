@@ -1,11 +1,17 @@
 /** What all parts of an SmtpStack share: its inputs, and the ids and ports with their defaults. */
 import * as pulumi from "@pulumi/pulumi";
 import { connectionInput, type ConnectionArgs } from "../connection";
-import type { SmtpStackArgs } from "./stackArgs";
+import type { HealthCheckArgs, SmtpStackArgs } from "./stackArgs";
 
 export const smtpPort = 25;
 
-export interface StackContext {
+/** The features that are on by default, as far as the stack has them. Its parts ask these, and not the inputs. */
+export interface Features {
+  readonly healthCheck: HealthCheckArgs | undefined;
+  readonly hasDrain: boolean;
+}
+
+export interface StackContext extends Features {
   /** The Pulumi name of the stack. */
   readonly name: string;
   readonly args: SmtpStackArgs;
@@ -19,7 +25,12 @@ export interface StackContext {
   readonly listeningPorts: pulumi.Input<number[]>;
 }
 
-export function stackContext(name: string, args: SmtpStackArgs, parent: pulumi.Resource): StackContext {
+export function stackContext(
+  name: string,
+  args: SmtpStackArgs,
+  features: Features,
+  parent: pulumi.Resource,
+): StackContext {
   const connection = connectionInput(args.connection, name);
   const prefix = withFallback(args.idPrefix, name);
   const prefixedId = (suffix: string): pulumi.Input<string> =>
@@ -31,7 +42,16 @@ export function stackContext(name: string, args: SmtpStackArgs, parent: pulumi.R
     check: withFallback(args.ids?.check, prefixedId("_check")),
     spool: withFallback(args.ids?.spool, prefixedId("_spool")),
   };
-  return { name, args, parent, connection, ids, prefixedId, listeningPorts: portsOrDefault(args.listeningPorts) };
+  return {
+    ...features,
+    name,
+    args,
+    parent,
+    connection,
+    ids,
+    prefixedId,
+    listeningPorts: portsOrDefault(args.listeningPorts),
+  };
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Derives the inputs of an SmtpStack's address, service and group from those of the stack. */
 import * as pulumi from "@pulumi/pulumi";
+import { stickiness } from "../../model/markNames";
 import { hotStandbyMeta } from "../../postfix/hotStandby";
 import type { FloatingIp, FloatingIpArgs } from "../floatingIp";
 import { deriveFromReferences } from "../reference";
@@ -24,8 +25,23 @@ function memberInputs(
   return { connection, group: ids.group, monitorInterval, adopt, rollback, verify, maxDisruption };
 }
 
-const crashReports = ({ healthCheck }: SmtpStackArgs): { reportCrashes?: true } =>
-  healthCheck ? { reportCrashes: true } : {};
+/** The program has not asked for the reports themselves, so a unit that cannot make them is no error. */
+const crashReports = ({
+  healthCheck,
+}: StackContext): Pick<SystemdResourceArgs, "reportCrashes" | "crashReportIsOptional"> =>
+  healthCheck ? { reportCrashes: true, crashReportIsOptional: true } : {};
+
+/** Returns the input `meta` without an empty stickiness, which only turns the default off. */
+function declaredMeta(meta: NonNullable<SmtpStackArgs["meta"]>): SmtpStackArgs["meta"] {
+  // Plain attributes stay plain, so that the program's other resources can see them without waiting for an Output.
+  const own = meta instanceof Promise ? meta : (meta as Record<string, unknown>)[stickiness];
+  if (own === undefined || typeof own === "number") return meta;
+  return pulumi.output(meta).apply((given) => {
+    const { [stickiness]: value, ...others } = given ?? {};
+    if (value !== "") return given;
+    return Object.keys(others).length > 0 ? others : undefined;
+  });
+}
 
 export function addressInputs(stack: StackContext): FloatingIpArgs {
   const { args, ids } = stack;
@@ -40,7 +56,10 @@ export function addressInputs(stack: StackContext): FloatingIpArgs {
     // Hot standby has no group in the CIB, so the FloatingIp needs its own copy of `meta`, such as resource-stickiness.
     // `standby: "cold"` also copies `meta` to the FloatingIp. A change from hot to cold updates the FloatingIp before
     // the group exists, and without resource-stickiness Pacemaker could move the address in between.
-    ...(args.meta !== undefined && args.standby !== undefined && { meta: args.meta }),
+    ...(args.meta !== undefined && args.standby !== undefined && { meta: declaredMeta(args.meta) }),
+    sticky:
+      args.meta === undefined ||
+      pulumi.output(args.meta).apply((meta) => (meta?.[stickiness] === undefined ? true : undefined)),
     ...(args.spool && { timeouts: longerTimeouts(args.timeouts, addressTimeouts) }),
   };
 }
@@ -60,7 +79,7 @@ export function serviceInputs(stack: StackContext): SystemdResourceArgs {
     ...(meta && { meta }),
     strandedMail: args.strandedMail,
     verifySync: args.verifySync,
-    ...crashReports(args),
+    ...crashReports(stack),
   };
 }
 
@@ -69,7 +88,7 @@ export function requiredServiceDefaults(stack: StackContext): Omit<SystemdResour
   const { args, ids } = stack;
   return {
     ...memberInputs(stack),
-    ...crashReports(args),
+    ...crashReports(stack),
     // `verify` is left out, because a required service changes before the configuration that the dialogue checks.
     verify: undefined,
     standby: args.standby,
@@ -110,7 +129,7 @@ export function groupInputs(
     ...(required.ids.length > 0 && { requires: required.ids }),
     ...(required.everyNode.length > 0 && { everyNode: required.everyNode }),
     ...networkInputs(args),
-    ...(args.meta !== undefined && { meta: args.meta }),
+    ...(args.meta !== undefined && { meta: declaredMeta(args.meta) }),
     standby: args.standby,
     listeningPorts,
     adopt: args.adopt,
