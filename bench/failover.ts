@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { labReset, type Lab } from "../lab";
 import type { DrillKind } from "../provider/src/commands/drill/report";
+import { withOnly } from "../harness/cluster/stack";
 import { ours } from "../harness/commands/command";
 import { runInterleaved, type Figures, type Benchmark } from "./measure";
 import {
@@ -100,7 +101,7 @@ export class LabStack {
   ) {}
 
   async with<Result>(inputs: object, work: () => Promise<Result>): Promise<Result> {
-    const wanted = `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, ...${JSON.stringify(inputs)} });`;
+    const wanted = `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, ...${JSON.stringify(withOnly(inputs))} });`;
     const before = this.program;
     this.program = undefined;
     if (before === undefined) {

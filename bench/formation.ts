@@ -4,7 +4,7 @@ import { labDown, labUp, stopNode, type Lab, type Suite } from "../lab";
 import { startProber } from "../harness/cluster/outage";
 import { whereAre } from "../harness/cluster/cluster";
 import { snapshotModules } from "../harness/cluster/modules";
-import { smtpStack } from "../harness/cluster/stack";
+import { smtpStack, withOnly } from "../harness/cluster/stack";
 import { formationFigures as names } from "./formationFigures";
 import type { Benchmark } from "./measure";
 import { BenchProject } from "./project";
@@ -24,7 +24,7 @@ const fencing = new pacemaker.ClusterProperties("no-fencing", {
   connection: cluster.connection,
   properties: { "stonith-enabled": false },
 });
-new pacemaker.SmtpStack("smtp", { connection: cluster.connection, ip, cidrNetmask }, { dependsOn: fencing });
+new pacemaker.SmtpStack("smtp", { ...${JSON.stringify(withOnly())}, connection: cluster.connection, ip, cidrNetmask }, { dependsOn: fencing });
 `;
 
 export async function onNewMachines<Result>(suite: Suite, work: (lab: Lab) => Promise<Result>): Promise<Result> {

@@ -16,6 +16,7 @@ import {
   onLab,
   smtpStack,
   succeeded,
+  withOnly,
 } from "../../harness/cluster";
 import { recordConnectionAttempts } from "./life/waits";
 
@@ -31,7 +32,7 @@ address("nobody", nobody);
 address("unknown", unknown);
 address("changed", changed);
 address("wrong", wrong);
-new pacemaker.SmtpStack("silent", { connection: silent, ip, cidrNetmask });
+new pacemaker.SmtpStack("silent", { ...${JSON.stringify(withOnly())}, connection: silent, ip, cidrNetmask });
 `;
 
 onLab(oneSuite("trixie"), "a connection", (lab) => {

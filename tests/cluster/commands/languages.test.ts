@@ -17,6 +17,7 @@ import {
   smtpStack,
   succeeded,
   whereAre,
+  withOnly,
   type Project,
 } from "../../../harness/cluster";
 import { makeYamlProject, pluginFolder } from "../../../harness/cluster/yaml";
@@ -24,7 +25,7 @@ import { goldens, stateFor } from "../life/golden";
 
 /** What the program of the golden state says, in YAML. */
 const goldenProgram = (connection: object) => ({
-  smtp: { type: "pacemaker:SmtpStack", properties: { connection, ip: "192.0.2.25", cidrNetmask: 24 } },
+  smtp: { type: "pacemaker:SmtpStack", properties: { ...withOnly(), connection, ip: "192.0.2.25", cidrNetmask: 24 } },
   web_ip: {
     type: "pacemaker:FloatingIp",
     properties: {

@@ -103,10 +103,6 @@ onLab(oneSuite("bookworm"), "lint", (lab) => {
     for (const { command, on = ["node-01"] } of found)
       for (const node of command === undefined ? [] : on) await sh(lab(), node, command!);
     assert.deepEqual(namesOf(await lint(lab())), []);
-    assert.match(
-      (await ours(lab(), ["lint"])).stdout,
-      /^no-health-check: mail_service \(a recommendation\)\n.+\n.+\n$/,
-    );
-    assert.equal((await ours(lab(), ["lint", "--ignore", "no-health-check"])).stdout, "No problems found.\n");
+    assert.equal((await ours(lab(), ["lint"])).stdout, "No problems found.\n");
   });
 });

@@ -11,6 +11,7 @@ import {
   oneSuite,
   onNode,
   succeeded,
+  withOnly,
 } from "../../../harness/cluster";
 import { ours } from "../../../harness/commands/command";
 import { blockOf } from "../../../harness/commands/manual";
@@ -166,7 +167,7 @@ test("two stacks with gates, a second address and a clone on a new cluster", asy
   const first = `
     const second = new pacemaker.FloatingIp("second", { connection, ip: "192.0.2.26", cidrNetmask, group: "smtp-stack" });
     const members = [{ id: second.resourceId, place: "before" }];
-    const smtp = new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, members, ...${JSON.stringify(gated)} });`;
+    const smtp = new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, members, ...${JSON.stringify(withOnly(gated))} });`;
   const project = await makeProject(t, lab, { program: "" });
 
   await t.test("they are created in one update", async () => {

@@ -9,13 +9,14 @@ import {
   onFileCluster,
   succeeded,
   whereAre,
+  withOnly,
 } from "../../../harness/cluster";
 import { ours } from "../../../harness/commands/command";
 import { cloudAgent, installCloudAgent } from "../postfix/cloud";
 import { assertUpToDate, declare, deploy, previewOf, shell } from "./helpers";
 
 function stack(inputs: object, place?: string, agent = cloudAgent): string {
-  const common = `ip, cidrNetmask, listeningPorts: [], ...${JSON.stringify(inputs)}`;
+  const common = `ip, cidrNetmask, listeningPorts: [], ...${JSON.stringify(withOnly(inputs))}`;
   if (place === undefined) return declare("SmtpStack", "smtp", common);
   return (
     declare("Primitive", "cloud", { agent, group: "smtp-stack" }) +

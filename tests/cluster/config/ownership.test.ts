@@ -14,6 +14,7 @@ import {
   ownerMarks,
   succeeded,
   whereAre,
+  withOnly,
   type Outcome,
 } from "../../../harness/cluster";
 import { oursIn } from "../../../harness/commands/command";
@@ -21,7 +22,7 @@ import { installedFiles } from "../../../harness/postfix/stack";
 import { constraint, createXml, declare, deploy, dummy, shell } from "./helpers";
 
 const mail = (inputs = "") =>
-  `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, listeningPorts: [], ${inputs} });\n`;
+  `new pacemaker.SmtpStack("smtp", { ...${JSON.stringify(withOnly())}, connection, ip, cidrNetmask, listeningPorts: [], ${inputs} });\n`;
 
 const defaults = declare("ResourceDefaults", "sticky", { values: { "resource-stickiness": 100 } });
 

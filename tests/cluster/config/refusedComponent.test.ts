@@ -10,6 +10,7 @@ import {
   oneSuite,
   onEveryNode,
   succeeded,
+  withOnly,
   type Project,
 } from "../../../harness/cluster";
 import { makeYamlProject } from "../../../harness/cluster/yaml";
@@ -60,7 +61,7 @@ test("a second SmtpStack is refused as a whole", async (t) => {
     ],
     "an address that arrives late": [
       `const late = new Promise((resolve) => setTimeout(resolve, 1500, "${otherIp}"));
-        new pacemaker.SmtpStack("smtp", { connection, cidrNetmask, ...${JSON.stringify(first)}, ip: late });`,
+        new pacemaker.SmtpStack("smtp", { connection, cidrNetmask, ...${JSON.stringify(withOnly(first))}, ip: late });`,
       /\[conflict\] smtp_ip\b/,
     ],
   };
@@ -81,7 +82,7 @@ test("a second SmtpStack is refused as a whole", async (t) => {
 
   await t.test("in another language", async (t) => {
     const properties = {
-      ...first,
+      ...withOnly(first),
       connection: labConnection(lab),
       ip: lab.floatingAddress,
       cidrNetmask: lab.cidrNetmask,

@@ -9,6 +9,7 @@ import {
   onFileCluster,
   succeeded,
   whereAre,
+  withOnly,
   type Project,
 } from "../../../harness/cluster";
 import { byId, membersOf } from "../../../harness/life/observe";
@@ -40,7 +41,7 @@ onFileCluster(oneSuite("trixie"), "the services that Postfix requires", (lab) =>
     await deploy(
       project,
       `const dkim = new pacemaker.SystemdResource("dkim", { connection, unit: "opendkim", group: "smtp-stack" });
-      new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, listeningPorts: [], members: [dkim.resourceId] });`,
+      new pacemaker.SmtpStack("smtp", { ...${JSON.stringify(withOnly())}, connection, ip, cidrNetmask, listeningPorts: [], members: [dkim.resourceId] });`,
     );
 
     // A member moves to `requires`, and a new service comes before it.

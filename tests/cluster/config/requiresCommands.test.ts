@@ -6,7 +6,15 @@ import { parseInspection, type ClusterInspection } from "../../../provider/src/d
 import { parseStatus } from "../../../provider/src/model/status";
 import { explainAsJson } from "../../onCall/situations";
 import { takenOverWhole } from "../../../harness/commands/adoptedProject";
-import { makeProject, onEveryNode, oneSuite, onFileCluster, succeeded, whereAre } from "../../../harness/cluster";
+import {
+  makeProject,
+  onEveryNode,
+  oneSuite,
+  onFileCluster,
+  succeeded,
+  whereAre,
+  withOnly,
+} from "../../../harness/cluster";
 import { ours } from "../../../harness/commands/command";
 import { program as stackProgram, sh } from "../../../harness/postfix/stack";
 import { deploy, previewOf } from "./helpers";
@@ -38,7 +46,7 @@ onFileCluster(oneSuite("bookworm"), "the services that Postfix uses", (lab) => {
     const stack = (inputs = "") => `
       const members = ["opendkim", "nginx"].map((unit) =>
         new pacemaker.SystemdResource(unit, { connection, unit, group: "smtp-stack" }).resourceId);
-      new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, members, listeningPorts: [], ${inputs} });`;
+      new pacemaker.SmtpStack("smtp", { ...${JSON.stringify(withOnly())}, connection, ip, cidrNetmask, members, listeningPorts: [], ${inputs} });`;
     const reported = (output: string) => [
       ...new Set([...output.matchAll(/lint: (\S+): .*requires: .*\(after-postfix\)/g)].map(([, id]) => id)),
     ];

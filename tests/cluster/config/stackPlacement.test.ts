@@ -1,13 +1,21 @@
 /** The inputs `meta`, `prefers` and `avoids` of an SmtpStack, as Pacemaker's scheduler sees them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { configuration, makeProject, oneSuite, onFileCluster, succeeded, whereAre } from "../../../harness/cluster";
+import {
+  configuration,
+  makeProject,
+  oneSuite,
+  onFileCluster,
+  succeeded,
+  whereAre,
+  withOnly,
+} from "../../../harness/cluster";
 import { ours } from "../../../harness/commands/command";
 import { assertUpToDate, declare, deploy } from "./helpers";
 
 const meta = { "resource-stickiness": 100 };
 const stack = (inputs: object): string =>
-  declare("SmtpStack", "smtp", `ip, cidrNetmask, listeningPorts: [], ...${JSON.stringify(inputs)}`);
+  declare("SmtpStack", "smtp", `ip, cidrNetmask, listeningPorts: [], ...${JSON.stringify(withOnly(inputs))}`);
 
 onFileCluster(oneSuite("bookworm"), "the placement of an SmtpStack", (lab) => {
   for (const [standby, other] of [

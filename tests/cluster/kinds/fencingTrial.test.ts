@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually, failedWith, freshLab, makeProject, oneSuite, onNode } from "../../../harness/cluster";
+import { eventually, failedWith, freshLab, makeProject, oneSuite, onNode, withOnly } from "../../../harness/cluster";
 import { installPackage } from "../../../harness/cluster/packages";
 import { checkLine, ours } from "../../../harness/commands/command";
 import { bmcAddress, bmcLogin, Bmcs, ipmiPackages } from "../../../harness/fencing/bmcs";
@@ -15,7 +15,7 @@ import { assertRefused, assertUpToDate, declare, deploy, shell } from "../config
 
 const suite = oneSuite("bookworm");
 
-const stack = declare("SmtpStack", "smtp", `ip, cidrNetmask, prefers: "node-01"`);
+const stack = declare("SmtpStack", "smtp", `...${JSON.stringify(withOnly())}, ip, cidrNetmask, prefers: "node-01"`);
 
 const withPlugs = (plugs: number[], inputs = {}) =>
   stack +

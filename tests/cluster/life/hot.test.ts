@@ -20,6 +20,7 @@ import {
   servesHot,
   smtpStack,
   succeeded,
+  withOnly,
 } from "../../../harness/cluster";
 import { all, parseXml } from "../../../harness/cluster/xml";
 import { processOf } from "../../../harness/life/observe";
@@ -27,7 +28,7 @@ import { Operations } from "../../../harness/life/operations";
 import { previewReport, savedPlan, savePlan } from "./previewCommand";
 
 const stackOf = (standby: string, more = "") => `
-const smtp = new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, standby: "${standby}"${more} });
+const smtp = new pacemaker.SmtpStack("smtp", { ...${JSON.stringify(withOnly())}, connection, ip, cidrNetmask, standby: "${standby}"${more} });
 exports.activeNode = smtp.activeNode;
 exports.endpoint = smtp.endpoint;
 `;

@@ -1,7 +1,16 @@
 /** A stack in a network that needs an API call. config/networkMembers.test.ts has the changes of such a program. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { banner, eventually, makeProject, oneSuite, onEveryNode, succeeded, whereAre } from "../../../harness/cluster";
+import {
+  banner,
+  eventually,
+  makeProject,
+  oneSuite,
+  onEveryNode,
+  succeeded,
+  whereAre,
+  withOnly,
+} from "../../../harness/cluster";
 import { ours } from "../../../harness/commands/command";
 import { underLoad } from "../../../harness/delivery/load";
 import { recipient, relayingParameters } from "../../../harness/delivery/stack";
@@ -35,7 +44,7 @@ test(`network members (${suite})`, async (t) => {
     return (
       declare("Primitive", "cloud", { agent: cloudAgent, options: api, group }) +
       declare("Primitive", "lb", { agent: "ocf:heartbeat:azure-lb", options: { port: 61000 }, group }) +
-      declare("SmtpStack", "smtp", `ip, cidrNetmask, members: ${members}, ...${JSON.stringify(inputs)}`)
+      declare("SmtpStack", "smtp", `ip, cidrNetmask, members: ${members}, ...${JSON.stringify(withOnly(inputs))}`)
     );
   }
   const passiveNode = async () => otherNodes(lab, await addressNode(lab))[0]!;

@@ -161,8 +161,8 @@ test(`gracePeriod (${suite})`, async (t) => {
 
   await t.test("adopt recognizes both inputs", async () => {
     const { stdout, stderr } = await ours(lab, ["adopt"]);
-    assert.match(stdout, /gracePeriod: "8s",\s+autoDrain: true/, stderr);
-    assert.doesNotMatch(stdout, /Primitive|Constraint/);
+    assert.match(stdout, /gracePeriod: "8s"/, stderr);
+    assert.doesNotMatch(stdout, /autoDrain|Primitive|Constraint/);
   });
 
   await t.test("a drill counts no error, and the wait", async () => {

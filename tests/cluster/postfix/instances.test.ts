@@ -13,6 +13,7 @@ import {
   onEveryNode,
   succeeded,
   whereAre,
+  withOnly,
 } from "../../../harness/cluster";
 import { Operations } from "../../../harness/life/operations";
 import { ours } from "../../../harness/commands/command";
@@ -66,7 +67,7 @@ function stackOf(suite: Suite, name: "smtp" | "mx", inputs: object, main = {}): 
   };
   const all = { unit: releases[suite][name], verifySync: true, verify: { banner: `${name}.example.org` }, postfix };
   return `new pacemaker.SmtpStack("${name}", { connection, ip: ${name === "mx" ? `"${mxAddress}"` : "ip"}, cidrNetmask,
-    ...${JSON.stringify({ ...all, ...inputs })} });\n`;
+    ...${JSON.stringify(withOnly({ ...all, ...inputs }))} });\n`;
 }
 
 /** The lab's reset restores /etc/postfix, but knows nothing of other instances. */

@@ -14,6 +14,7 @@ import {
   oneSuite,
   smtpStack,
   succeeded,
+  withOnly,
 } from "../../../harness/cluster";
 import { ours, oursIn } from "../../../harness/commands/command";
 import { removeFilters, setUpFilters, submitMessage } from "./filters";
@@ -22,7 +23,7 @@ import { everywhere, otherNodes, sh } from "../../../harness/postfix/stack";
 const suite = oneSuite("trixie");
 
 const program = (more = "") => `
-const smtp = new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask${more} });
+const smtp = new pacemaker.SmtpStack("smtp", { ...${JSON.stringify(withOnly())}, connection, ip, cidrNetmask${more} });
 exports.queues = smtp.queues;
 `;
 
