@@ -8,8 +8,8 @@ lineage=${RENEWED_LINEAGE:?certbot sets this to the folder of the certificate}
 
 pulumi config set --stack "$stack" --path --secret tls.key <"$lineage/privkey.pem"
 pulumi config set --stack "$stack" --path --secret tls.cert <"$lineage/fullchain.pem"
-# Changes of other resources wait until a person deploys them.
-pulumi up --stack "$stack" --yes --non-interactive --target '**:PostfixConfiguration::*'
+# Every other change of the program waits until a person deploys it, and what was edited on a node stays.
+PACEMAKER_ONLY_CERTIFICATE=1 pulumi up --stack "$stack" --yes --non-interactive --target '**:PostfixConfiguration::*'
 
 # That update also succeeds if a node is down. The state names the nodes that it has not reached.
 state=$(pulumi stack export --stack "$stack")
@@ -19,6 +19,6 @@ nodes=$(printf %s "$state" | node --print '
     .flatMap(({ outputs }) => [outputs.pendingNodes ?? [], outputs.unlistedNodes ?? []].flat())
     .join(", ")')
 if [ -n "$nodes" ]; then
-  echo "The new certificate has not reached $nodes. Run \"pulumi up\" in $PWD when every node can be reached." >&2
+  echo "The new certificate has not reached $nodes, or an earlier change has not. Run \"pulumi up\" in $PWD when every node can be reached." >&2
   exit 1
 fi

@@ -1,11 +1,9 @@
 /** Tests the rollout of files. Each node is simulated by the local Python, working in its own directories. */
-import test from "node:test";
+import test, { after } from "node:test";
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, readdirSync, realpathSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir, userInfo } from "node:os";
+import { hostname, tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
-import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspectFilesOnAllNodes } from "../../provider/src/files/inspect";
 import type { NodeRollout } from "../../provider/src/files/nodeRollout";
@@ -20,17 +18,15 @@ import type { Connection } from "../../provider/src/common/connection";
 import type { Exec } from "../../provider/src/ssh/exec";
 import { sessionFor } from "../support/deployment";
 import type { ClusterSession } from "../../provider/src/session/clusterSession";
+import { localNode, redirected } from "./localNodes";
 
 const owner = String(userInfo().uid);
 const group = String(userInfo().gid);
 
-const execHere: Exec = async ([program, ...words], { stdin } = {}) => {
-  const child = spawn(program!, words);
-  child.stdin.end(stdin);
-  const ended = new Promise<number>((resolve) => child.on("close", (code) => resolve(code ?? -1)));
-  const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr)]);
-  return { code: await ended, stdout, stderr };
-};
+/** It takes the copies of the files that the tests replace. */
+const here = localNode(hostname());
+after(here.remove);
+const execHere = here.exec;
 
 let clusters = 0;
 
@@ -292,15 +288,7 @@ function requestOf(stdin: unknown): string {
 }
 
 /** A node that has in one folder what the others have in another one. */
-const inFolder =
-  (own: string, called: string): Exec =>
-  async (argv, options = {}) => {
-    const stdin = String(options.stdin).replace(/(?<=b64decode\(")[^"]*/, (text) =>
-      Buffer.from(Buffer.from(text, "base64").toString().replaceAll(called, own)).toString("base64"),
-    );
-    const result = await execHere(argv, { ...options, stdin });
-    return { ...result, stdout: result.stdout.replaceAll(own, called) };
-  };
+const inFolder = (own: string, called: string): Exec => redirected(execHere, own, called);
 
 /** Two nodes, of which the second is lost at one step of a rollout, until it comes back. */
 function losing(step: string, folder: string, other: string) {

@@ -2,7 +2,7 @@
 import type { NodeClient } from "../cluster/nodes/nodeSet";
 import { PacemakerError } from "../common/errors";
 import { isPackageFile } from "../model/files";
-import { inspectFilesOnAllNodes } from "./inspect";
+import { inspectFilesOnAllNodes, type FilesNode } from "./inspect";
 import { formatFailedCommands } from "./rollout";
 import { deleteFiles } from "./script";
 
@@ -14,6 +14,8 @@ export interface FileDeletion {
   readonly activate: readonly (readonly string[])[];
   /** Whether a later run deletes the files of the nodes that are not reached now. */
   readonly isRepeated?: boolean;
+  /** Gets the nodes with the state of the files before any is deleted. It throws if they must stay. */
+  readonly beforeDelete?: (nodes: readonly FilesNode[]) => Promise<void>;
 }
 
 /**
@@ -24,14 +26,15 @@ export interface FileDeletion {
 export async function deleteFilesOnAllNodes(
   session: NodeClient,
   resource: string,
-  deletion: FileDeletion,
+  { beforeDelete, ...deletion }: FileDeletion,
 ): Promise<void> {
   const { nodes, down, unlisted } = await inspectFilesOnAllNodes(session, resource, undefined, {
-    paths: [],
+    paths: beforeDelete ? deletion.paths : [],
     texts: [],
     owners: [],
     reports: [],
   });
+  await beforeDelete?.(nodes);
   for (const { target, node } of nodes) {
     const failed = await deleteFiles(target, node, { ...deletion, files: [] });
     if (failed.length > 0)

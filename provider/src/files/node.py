@@ -5,7 +5,7 @@ line of JSON goes out. Names beside a file: ".NAME.ID.new" is staged, ".NAME.ID.
 ".NAME.ID.none" says that there was none; the latter two mean that a rollout has not come to its end.
 """
 
-import contextlib, ctypes, errno, grp, hashlib, json, math, os, pwd, re, select, shutil, signal, socket, stat, subprocess, sys, tempfile
+import contextlib, ctypes, errno, grp, hashlib, json, math, os, pwd, re, select, shutil, signal, socket, stat, subprocess, sys, tempfile, time
 
 # Where the copies for checks are made: in memory on any node with systemd, gone with the next boot.
 staging_folder = "/run" if os.access("/run", os.W_OK) else tempfile.gettempdir()
@@ -14,6 +14,8 @@ most_files, most_bytes = 5000, 64 * 1024 * 1024
 most_words = 6000
 # Starts a line that is a message of ours: `ownWords` in model/files.ts.
 own_words = "\x1e"
+# The extended attribute with the SHA-256 of what we have written. It follows the file through a rename and a rollback.
+written_attribute = "user.pulumi-pacemaker.sha256"
 
 
 class Problem(Exception):
@@ -142,6 +144,9 @@ def look_at(path):
             for start in range(0, found.st_size, most_bytes):
                 content = file.read(min(most_bytes, found.st_size - start))
                 digest.update(content)
+            written = None
+            with contextlib.suppress(OSError):
+                written = os.getxattr(file.fileno(), written_attribute).decode("ascii", "replace")
         seen = {
             "isUnfinished": leftover,
             "sha256": digest.hexdigest(),
@@ -152,11 +157,24 @@ def look_at(path):
             "mode": "%04o" % stat.S_IMODE(found.st_mode),
             "changedAt": found.st_mtime,
         }
+        if written:
+            seen["written"] = written
         if is_text:
             seen["text"] = text_of(content)
         return seen
     finally:
         os.close(folder)
+
+
+def enclosure_of(path):
+    """The nearest folder above a path that other users may not enter, as a part of what `look` tells."""
+    while path != "/":
+        path = os.path.dirname(path)
+        found = os.stat(path) if os.path.isdir(path) else None
+        if found and not found.st_mode & stat.S_IXOTH:
+            mode = "%04o" % stat.S_IMODE(found.st_mode)
+            return {"enclosure": {"owner": owner_name(found.st_uid), "group": group_name(found.st_gid), "mode": mode}}
+    return {}
 
 
 def command(argv, seconds=60, umask=0o022):
@@ -222,10 +240,13 @@ def censored(text, secret):
     return result + text[end:]
 
 
-def make(name, folder, content, uid, gid, mode):
+def make(name, folder, content, uid, gid, mode, is_marked=False):
     """Makes a file that nobody has read before it is its owner's: it is empty until then."""
     handle = os.open(name, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW, 0o600, dir_fd=folder)
     with os.fdopen(handle, "wb") as file:
+        if is_marked:
+            with contextlib.suppress(OSError):
+                os.setxattr(handle, written_attribute, hashlib.sha256(content).hexdigest().encode())
         if (uid, gid) != (os.geteuid(), os.getegid()):
             os.fchown(file.fileno(), uid, gid)
         os.fchmod(file.fileno(), mode)
@@ -456,7 +477,7 @@ def stage():
             folder = parent(path)
             try:
                 remove(beside(path, "new"), folder)
-                make(beside(path, "new"), folder, content, uid, gid, mode)
+                make(beside(path, "new"), folder, content, uid, gid, mode, is_marked=True)
             except BaseException:
                 remove(beside(path, "new"), folder)
                 raise
@@ -500,20 +521,81 @@ def delete():
     return activated() if count > 0 else {"failed": []}
 
 
+def digest_of(file):
+    digest = hashlib.sha256()
+    for block in iter(lambda: file.read(1 << 20), b""):
+        digest.update(block)
+    file.seek(0)
+    return digest.digest()
+
+
+def earlier_copy(store, path, digest):
+    for name in sorted(os.listdir(store)):
+        copy = os.path.join(store, name) + path
+        if os.path.isfile(copy):
+            with open(copy, "rb") as file:
+                if digest_of(file) == digest:
+                    return copy
+    return None
+
+
+def preserve():
+    """Copies the files into a new folder that only root can enter, unless an earlier one has the same content."""
+    store, copies, batch, path = request["copyFolder"], {}, None, request["paths"][0]
+    try:
+        os.makedirs(store, exist_ok=True)
+        if os.stat(store).st_uid != os.geteuid():
+            raise OSError(errno.EPERM, "it belongs to another user")
+        os.chmod(store, 0o700)
+        for path in request["paths"]:
+            folder = parent(path)
+            try:
+                source = open_file(os.path.basename(path), folder, path)
+            finally:
+                os.close(folder)
+            with source:
+                copies[path] = earlier_copy(store, path, digest_of(source))
+                if copies[path]:
+                    continue
+                batch = batch or tempfile.mkdtemp(prefix=time.strftime("%Y%m%dT%H%M%SZ-", time.gmtime()), dir=store)
+                copies[path] = batch + path
+                os.makedirs(os.path.dirname(copies[path]), exist_ok=True)
+                with open(copies[path], "xb") as copy:
+                    shutil.copyfileobj(source, copy)
+                    copy.flush()
+                    os.fsync(copy.fileno())
+        # Each name on the way to a copy must be on the disk too.
+        sync_folders(copy.rsplit("/", count)[0] for copy in copies.values() for count in range(copy.count("/")))
+    except BaseException as error:
+        if batch:
+            shutil.rmtree(batch, ignore_errors=True)
+        if isinstance(error, OSError):
+            raise Problem("no-copy", path, "%s (%s)" % (store, error.strerror))
+        raise
+    return {"copies": copies}
+
+
 def without_root(result, root):
     return dict(result, words=result["words"].replace(root, ""))
 
 
 def keep_type(old, new, folder):
-    """With SELinux, the file in the place of another one is of that one's type, and not of its folder's."""
-    label = "security.selinux"
+    """With SELinux, the file in the place of another one is of that one's type, and not of its folder's.
+
+    It also gets that one's ACL, if they have the same owner, group and mode.
+    """
     handles = []
     try:
         for name in (old, new):
             handles.append(os.open(name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=folder))
-        os.setxattr(handles[1], label, os.getxattr(handles[0], label))
+        # An ACL may be what admits the file's reader, and without it the mode would admit the file's group instead.
+        is_alike = len(set((one.st_uid, one.st_gid, one.st_mode) for one in map(os.fstat, handles))) == 1
+        for label in ["security.selinux"] + ["system.posix_acl_access"] * is_alike:
+            # There may be none.
+            with contextlib.suppress(OSError):
+                os.setxattr(handles[1], label, os.getxattr(handles[0], label))
     except OSError:
-        # There is none, or no SELinux.
+        # The file is new.
         pass
     finally:
         for handle in handles:
@@ -764,7 +846,7 @@ def look():
     files, problems = {}, []
     for path in request["paths"]:
         try:
-            files[path] = look_at(path)
+            files[path] = dict(look_at(path), **enclosure_of(path))
         except Problem as problem:
             problems.append(problem.told)
     for file in request["owners"]:
@@ -789,7 +871,7 @@ def look():
 
 def run():
     try:
-        return {"look": look, "stage": stage, "commit": commit, "revert": revert, "unstage": unstage, "finish": finish, "delete": delete, "probe": probe, "censor": censor}[request["do"]]()
+        return {"look": look, "stage": stage, "commit": commit, "revert": revert, "unstage": unstage, "finish": finish, "delete": delete, "preserve": preserve, "probe": probe, "censor": censor}[request["do"]]()
     except Problem as problem:
         return {"problems": [problem.told]}
     except OSError as error:

@@ -12,6 +12,8 @@ export interface RolloutScope {
   readonly outdated: readonly string[];
   readonly down: readonly string[];
   readonly unlisted: readonly string[];
+  /** The nodes that have missed files which this rollout leaves out. */
+  readonly behind: readonly string[];
   /** The nodes that have missed an earlier rollout, according to the state. */
   readonly pendingBefore: readonly string[];
   /** Whether the files were rolled out before, so that a service may use an earlier version. */
@@ -50,11 +52,11 @@ export class RolloutRecord implements RolloutObserver {
   }
 
   async committed(): Promise<void> {
-    const { down, unlisted, isQuorate } = this.scope;
+    const { down, unlisted, behind, isQuorate } = this.scope;
     if (!isQuorate && down.length > 0) this.warn("no reachable node has quorum.");
     await this.write(() => {
       this.marks = new Map<string, OutdatedReason>([
-        ...down.map((node) => [node, "missed"] as const),
+        ...[...down, ...behind].map((node) => [node, "missed"] as const),
         ...unlisted.map((node) => [node, "unlisted"] as const),
       ]);
     });

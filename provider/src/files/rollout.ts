@@ -69,6 +69,12 @@ export interface Rollout {
   readonly view?: (paths: readonly string[], builds: readonly FileBuild[]) => StagedView | undefined;
   readonly trial?: Trial | undefined;
   readonly observer?: RolloutObserver;
+  /**
+   * Runs when all checks have passed, before any file is replaced.
+   *
+   * @throws PacemakerError if no file may be replaced.
+   */
+  readonly beforeCommit?: () => Promise<void>;
   /** Whether nothing in the cluster uses the files yet, so that all nodes get them at once. */
   readonly isUnused?: (nodes: readonly NodeRollout[]) => boolean;
   /** If it is set, the resources of this cluster must keep running after each activation. A rollback recovers them. */
@@ -135,6 +141,7 @@ export async function rollOut(
   const reports = await stageOnAllNodes(rollout, nodes, false);
   try {
     validateActivations(rollout, nodes, reports);
+    await rollout.beforeCommit?.();
   } catch (error) {
     await unstage(nodes);
     throw error;

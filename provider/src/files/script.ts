@@ -268,6 +268,22 @@ export async function deleteFiles(
   return runAndActivate(target, node, { do: "delete", ...request });
 }
 
+/** Copies files into a new folder below `copyFolder`, and returns the path of each copy. An equal copy is used again. */
+export async function copyFiles(
+  target: FileScriptTarget,
+  node: string,
+  request: { readonly paths: readonly string[]; readonly copyFolder: string },
+): Promise<Readonly<Record<string, string>>> {
+  const { copies = {}, problems = [] } = await runFileScript<{ copies?: Record<string, string> } & ProblemResponse>(
+    target,
+    { do: "preserve", ...request },
+    true,
+    120,
+  );
+  assertNoFileProblems(target.resource, [{ node, problems }]);
+  return copies;
+}
+
 /** Removes the staged copies of the files. */
 export async function unstageFiles(target: FileScriptTarget, paths: readonly string[]): Promise<void> {
   await runFileScript(target, { do: "unstage", paths }, true, 60);
@@ -388,6 +404,8 @@ const problemFormatters: Readonly<Record<string, (problem: FileProblem) => strin
   "too-large": () =>
     `the directory has more than 5000 files or 64 MiB, which is too much to copy for a check: move unneeded files elsewhere, ` +
     `or name a smaller directory or a file in "check"`,
+  "no-copy": ({ detail }) =>
+    `it has content that this package did not write, of which no copy could be kept in ${detail}: fix this on that node`,
   changed: () => `it was modified during this operation: run this again`,
   system: ({ detail }) => `${detail}: fix this on that node`,
 };

@@ -1,16 +1,21 @@
 /** Describes the files that the provider distributes to the nodes, and compares them with the files found on a node. */
 import { createHash } from "node:crypto";
 
-/** The desired state of a file on a node. */
-export interface DesiredFile {
-  readonly path: string;
-  readonly content: string;
-  /** The SHA-256 that the file should have. Default: that of `content`. */
-  readonly digest?: string;
+export interface Permissions {
   readonly owner: string;
   readonly group: string;
   /** The file mode in octal digits, such as "0644". */
   readonly mode: string;
+}
+
+/** The desired state of a file on a node. */
+export interface DesiredFile extends Permissions {
+  readonly path: string;
+  readonly content: string;
+  /** The SHA-256 that the file should have. Default: that of `content`. */
+  readonly digest?: string;
+  /** For a file with a secret: whether a default excludes other users from it, or they may read it. */
+  readonly secrecy?: "closed" | "exposed";
 }
 
 /** A file that a command generates on each node from a source file, such as a database built by postmap. */
@@ -53,6 +58,10 @@ export interface ObservedFile {
    */
   readonly isUnfinished: boolean;
   readonly sha256?: string;
+  /** The SHA-256 that the file had when the package wrote it, according to its extended attribute. */
+  readonly written?: string;
+  /** The nearest folder above the file that other users may not enter. */
+  readonly enclosure?: Permissions;
   readonly owner?: string;
   readonly group?: string;
   /** The numeric ids of the owner (`uid`) and the group (`gid`), as strings. */

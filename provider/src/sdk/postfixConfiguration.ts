@@ -4,6 +4,7 @@ import type { ConnectionArgs } from "./connection";
 import type { GateArgs } from "./disruption";
 import { secretContents, type SynchronizedFileArgs } from "./secretFiles";
 import { filesTraits } from "../manifest/traits";
+import { isCertificateOnly } from "../common/certificateOnly";
 
 /**
  * A value of main.cf. The items of a list are joined by ", ". With null, the parameter is removed and Postfix's own
@@ -26,11 +27,14 @@ export interface PostfixMapArgs {
    * configuration only reads the file as text.
    */
   type?: pulumi.Input<string | undefined>;
-  /** The user who owns the file. Default "root". */
+  /** The user who owns the file. Default "root", but see `mode`. */
   owner?: pulumi.Input<string | undefined>;
-  /** The group of the file. Default "postfix". */
+  /** The group of the file. Default "postfix", but see `mode`. */
   group?: pulumi.Input<string | undefined>;
-  /** The file mode in octal digits. Default "0640". */
+  /**
+   * The file mode in octal digits. Without it, a new table gets 0640. One that exists keeps its owner and those of its
+   * rights that are within 0750. It keeps its group too, unless every user could read it.
+   */
   mode?: pulumi.Input<string | undefined>;
 }
 
@@ -121,6 +125,22 @@ export interface PostfixConfigurationOutputs {
   drift: Record<string, Record<string, string>> | undefined;
 }
 
+const otherThanTls = Object.keys({
+  connection: null,
+  resourceId: null,
+  service: null,
+  address: null,
+  requires: null,
+  hotAddresses: null,
+  unit: null,
+  maxDisruption: null,
+  main: null,
+  master: null,
+  maps: null,
+  files: null,
+  trial: null,
+} satisfies Record<Exclude<keyof PostfixConfigurationArgs, "tls">, null>);
+
 /** Postfix's configuration on every node of the cluster. An `SmtpStack` with `postfix` creates one by itself. */
 export class PostfixConfiguration extends resourceClass<
   PostfixConfigurationArgs,
@@ -135,4 +155,10 @@ export class PostfixConfiguration extends resourceClass<
       : name === "tls"
         ? (part) => part === "key" || undefined
         : undefined,
-}) {}
+}) {
+  constructor(name: string, args: PostfixConfigurationArgs, options?: pulumi.CustomResourceOptions) {
+    // Pulumi keeps the stored value of an ignored input, so its change still waits for the next update.
+    const ignoreChanges = [...(options?.ignoreChanges ?? []), ...otherThanTls];
+    super(name, args, isCertificateOnly() ? { ...options, ignoreChanges } : options);
+  }
+}

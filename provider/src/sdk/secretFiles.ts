@@ -5,11 +5,15 @@ import type { Secrets } from "./secrets";
 export interface SynchronizedFileArgs {
   /** The whole text of the file. Marked as a secret and encrypted in Pulumi's state. */
   content: pulumi.Input<string>;
-  /** The user who owns the file, by name or number. Default "root". */
+  /** The user who owns the file, by name or number. Default "root", but see `mode`. */
   owner?: pulumi.Input<string | undefined>;
-  /** The group of the file, by name or number. Default "root". */
+  /** The group of the file, by name or number. Default "root", but see `mode`. */
   group?: pulumi.Input<string | undefined>;
-  /** The file mode in octal digits. Default "0644". */
+  /**
+   * The file mode in octal digits. Without it, a file that exists keeps its owner, its group and those of its rights
+   * that are within 0755. A new file gets 0644. A private key, and a new file with another secret, get 0600, or 0640
+   * with a group other than root.
+   */
   mode?: pulumi.Input<string | undefined>;
 }
 

@@ -5,7 +5,7 @@ import type { ConnectionArgs } from "./connection";
 import type { GateArgs } from "./disruption";
 import { filesTraits } from "../manifest/traits";
 
-/** `SynchronizedFileArgs` as an output. */
+/** `SynchronizedFileArgs` as an output. A field is empty if the program leaves it open and declares no `mode`. */
 export interface SynchronizedFile {
   content: string;
   owner: string;
@@ -20,7 +20,8 @@ export interface SynchronizedFilesArgs extends GateArgs {
   resourceId?: pulumi.Input<string> | undefined;
   /**
    * The files by absolute path. Their folders must exist or be in `folders`, and no part of a path may be a symbolic
-   * link. Existing files are replaced.
+   * link. Existing files are replaced. Content that this package did not write is first copied to
+   * /var/backups/pulumi-pacemaker.
    */
   files: pulumi.Input<Record<string, pulumi.Input<SynchronizedFileArgs>>>;
   /** Folders that are created for the files if they are missing, with the owner root and the mode 0755. Default: none. */

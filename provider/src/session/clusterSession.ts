@@ -31,6 +31,8 @@ export interface SessionOwner {
   readonly pulumi: PulumiHost;
   readonly log: MessageLog;
   readonly secrets: SecretSet;
+  /** By `changeKey`: the paths of the inputs that the program passes as secrets. */
+  readonly secretPaths: ReadonlyMap<string, readonly (readonly string[])[]>;
   readonly pcsRunner: PcsRunner;
   /** The stack of this run, as PROJECT/STACK, once it is known. */
   readonly stack: string | undefined;

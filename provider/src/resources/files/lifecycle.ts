@@ -2,7 +2,7 @@
 import { deleteFilesOnAllNodes, type FileDeletion } from "../../files/delete";
 import { inspectFilesOnAllNodes, type ClusterFileInspection, type FilesNode } from "../../files/inspect";
 import type { NodeRollout } from "../../files/nodeRollout";
-import { rollOut, checkRollout, type Rollout } from "../../files/rollout";
+import { rollOut, checkRollout, pathsAtStake, type Rollout } from "../../files/rollout";
 import { assertNoFileProblems, type FileInspectionRequest } from "../../files/script";
 import type { CommonInputs, Properties } from "../../manifest/inputs";
 import type { OutsideCib } from "../../manifest/typeFacts";
@@ -28,6 +28,9 @@ import {
 } from "./outdatedNodes";
 import { describeDiscardedContent, describeRestoration, findRewrittenPaths } from "./discardedContent";
 import { PacemakerError } from "../../common/errors";
+import { keepCopies, type ForeignFiles } from "../../files/copies";
+import { describeCopies, findForeignFiles } from "./foreignContent";
+import { describeSecretFiles } from "./permissions";
 
 /** The files that a resource declares, and how to check and activate them. */
 export interface DeclaredFiles extends Rollout, RecordedFiles {
@@ -44,11 +47,13 @@ export interface DeclaredFiles extends Rollout, RecordedFiles {
    */
   readonly requires?: (nodes: readonly FilesNode[]) => void;
   /**
-   * Returns the files that a node should have, given what was read from it.
+   * Returns the files that a node should have, given what was read from it and from the others.
    *
    * @throws PacemakerError if the declaration cannot be applied to that node.
    */
-  readonly wanted: (node: FilesNode) => DesiredFiles;
+  readonly wanted: (node: FilesNode, others?: readonly FilesNode[]) => DesiredFiles;
+  /** For a rollout of only some of the declared files: whether a node differs in the others. */
+  readonly lacksOtherFiles?: (node: FilesNode) => boolean;
   /** Runs when every reachable node has the files. It gets the nodes as they were before. */
   readonly afterRollout?: (nodes: readonly FilesNode[]) => Promise<void>;
 }
@@ -112,14 +117,14 @@ async function preflightFiles(session: ClusterSession, declared: DeclaredFiles, 
   const rolloutPlan = await planRollout(declared);
   const { open: outdated } = buildNodeRollouts(declared, rolloutPlan);
   await checkRollout(declared, outdated);
-  if (isNew && !session.pulumi.previewWasShown()) reportPlannedChanges(declared, rolloutPlan);
+  if (isNew && !session.pulumi.previewWasShown()) reportPlannedChanges(declared, rolloutPlan, undefined);
 }
 
 /** Reports which files a change will write. It never throws. */
 async function previewFiles(declared: DeclaredFiles, previous: PreviousRollout): Promise<void> {
   try {
     const rolloutPlan = await planRollout(declared);
-    reportPlannedChanges(declared, rolloutPlan);
+    reportPlannedChanges(declared, rolloutPlan, previous);
     warnOfDiscardedContent(declared, rolloutPlan, previous);
   } catch {
     // The preflight check or the update itself reports the error.
@@ -135,6 +140,35 @@ function warnOfDiscardedContent(
   const reached = nodePlans.filter(({ target }) => !pendingNodes.includes(target.node));
   const warning = describeDiscardedContent(reached, declared.wanted);
   if (warning !== undefined) session.reporter.warnOnce(resource, warning);
+}
+
+function findForeignContent(
+  declared: DeclaredFiles,
+  { nodePlans }: RolloutPlan,
+  previous: PreviousRollout | undefined,
+): ForeignFiles[] {
+  return nodePlans.map((one) =>
+    findForeignFiles(one.target, pathsAtStake(nodeRolloutOf(declared, one)), one.desired, previous?.declared),
+  );
+}
+
+function warnOfSecretFiles({ session, resource }: DeclaredFiles, { nodePlans }: RolloutPlan): void {
+  const written = nodePlans.flatMap(({ target, desired, plan }) =>
+    desired.files.filter(({ path }) => plan.paths.includes(path)).map((file) => [target, file] as const),
+  );
+  for (const text of describeSecretFiles(written)) session.reporter.warnOnce(resource, text);
+}
+
+/** Returns the nodes that have missed an earlier rollout, and that this one does not bring up to date. */
+async function findNodesLeftBehind(
+  declared: DeclaredFiles,
+  rolloutPlan: RolloutPlan,
+  pendingBefore: readonly string[],
+): Promise<string[]> {
+  const lacking = rolloutPlan.nodes.filter((target) => declared.lacksOtherFiles?.(target)).map(({ node }) => node);
+  if (lacking.length === 0) return [];
+  const onRecord = [...pendingBefore, ...(await findNodesOnRecord(declared, rolloutPlan))];
+  return lacking.filter((node) => onRecord.includes(node));
 }
 
 /** Rollouts run one at a time: two resources may edit the same file, and each must see what the other has written. */
@@ -182,6 +216,8 @@ async function rollOutFiles(
   const rolloutPlan = await planRollout(declared);
   const { open: outdated, done: upToDate } = buildNodeRollouts(declared, rolloutPlan);
   if (previous && !declared.session.pulumi.previewWasShown()) warnOfDiscardedContent(declared, rolloutPlan, previous);
+  warnOfSecretFiles(declared, rolloutPlan);
+  const behind = await findNodesLeftBehind(declared, rolloutPlan, previous?.pendingNodes ?? []);
   const previouslyLost = previous ? findNodesLostBeforeCleanup(rolloutPlan.nodes, previous) : [];
   const { down, status } = rolloutPlan;
   const unlisted = findUnlistedNodes(declared, rolloutPlan);
@@ -189,14 +225,17 @@ async function rollOutFiles(
     outdated: declared.isFromUser ? outdated.map(({ at }) => at.node) : [],
     down,
     unlisted,
+    behind,
     pendingBefore: previous?.pendingNodes ?? [],
     isUpdate: previous !== undefined,
     isQuorate: status?.quorate === true,
   });
-  const lost = await rollOut({ ...declared, observer: record }, outdated, upToDate, previouslyLost);
+  const beforeCommit = () =>
+    keepCopies(declared.session.reporter, declared.resource, findForeignContent(declared, rolloutPlan, previous));
+  const lost = await rollOut({ ...declared, observer: record, beforeCommit }, outdated, upToDate, previouslyLost);
   await writeRevisions(
     declared,
-    rolloutPlan.nodes.filter(({ node }) => !lost.includes(node)),
+    rolloutPlan.nodes.filter(({ node }) => ![...lost, ...behind].includes(node)),
   );
   await declared.afterRollout?.(rolloutPlan.nodes);
   warnOfPendingNodes(declared.session, declared.resource, down);
@@ -204,7 +243,7 @@ async function rollOutFiles(
   const marked = unlisted.length > 0 ? await readMarkedNodes(declared, rolloutPlan) : [];
   const unlistedNodes = unlisted.filter((node) => marked?.includes(node) ?? true);
   warnOfUnlistedNodes(declared, rolloutPlan.unlisted, unlistedNodes);
-  const pendingNodes = [...new Set([...down, ...lost, ...record.unrecorded])];
+  const pendingNodes = [...new Set([...down, ...lost, ...behind, ...record.unrecorded])];
   return {
     // A rollout that only some nodes need completes files that were there before.
     existed: upToDate.length > 0,
@@ -267,7 +306,7 @@ async function planRollout(declared: DeclaredFiles, failOnProblems = true): Prom
     ...inspection,
     unprepared: unprepared.map(({ node }) => node),
     nodePlans: inspection.nodes.map((target) => {
-      const desired = declared.wanted(target);
+      const desired = declared.wanted(target, inspection.nodes);
       return { target, desired, plan: planFiles(desired, target.inspection.files) };
     }),
   };
@@ -286,9 +325,8 @@ function isUnprepared(declared: DeclaredFiles, target: FilesNode, status: Cluste
   }
 }
 
-/** Returns the rollout of each node, split into nodes that need changes and nodes that are up to date. */
-function buildNodeRollouts({ look }: DeclaredFiles, { nodePlans }: RolloutPlan) {
-  const rolloutOf = ({ target, desired, plan }: NodePlan): NodeRollout => ({
+function nodeRolloutOf({ look }: DeclaredFiles, { target, desired, plan }: NodePlan): NodeRollout {
+  return {
     at: target,
     files: desired.files,
     paths: plan.paths,
@@ -302,7 +340,12 @@ function buildNodeRollouts({ look }: DeclaredFiles, { nodePlans }: RolloutPlan) 
         ...desired.builds.map(({ makes }) => makes),
       ]),
     ],
-  });
+  };
+}
+
+/** Returns the rollout of each node, split into nodes that need changes and nodes that are up to date. */
+function buildNodeRollouts(declared: DeclaredFiles, { nodePlans }: RolloutPlan) {
+  const rolloutOf = (nodePlan: NodePlan): NodeRollout => nodeRolloutOf(declared, nodePlan);
   return {
     open: nodePlans.filter(({ plan }) => !isFilesPlanEmpty(plan)).map(rolloutOf),
     done: nodePlans.filter(({ plan }) => isFilesPlanEmpty(plan)).map(rolloutOf),
@@ -341,9 +384,12 @@ function describeWork({ inspection }: FilesNode, { paths }: FilesPlan): string {
 }
 
 function reportPlannedChanges(
-  { session, resource, isUnproven }: DeclaredFiles,
-  { nodePlans, down, status }: RolloutPlan,
+  declared: DeclaredFiles,
+  rolloutPlan: RolloutPlan,
+  previous: PreviousRollout | undefined,
 ): void {
+  const { session, resource, isUnproven } = declared;
+  const { nodePlans, down, status } = rolloutPlan;
   const nodesByWork = groupEntries(
     nodePlans
       .filter(({ plan }) => !isFilesPlanEmpty(plan))
@@ -359,6 +405,9 @@ function reportPlannedChanges(
   );
   for (const [text, nodes] of groupEntries(additions))
     session.reporter.preview(resource, `on ${nodes.sort().join(", ")}, it adds ${text}. A value of your own wins.`);
+  const copies = describeCopies(findForeignContent(declared, rolloutPlan, previous));
+  if (copies) session.reporter.preview(resource, copies);
+  warnOfSecretFiles(declared, rolloutPlan);
   const hasServices = [...(status?.resources.values() ?? [])].some(
     ({ active, agent }) => active && !agent.startsWith("stonith:"),
   );
@@ -418,9 +467,9 @@ function filesOutsideCib(estimateDisruption: EstimateDisruption): OutsideCib {
   };
 }
 
-/** Returns the handlers for a resource type that manages files. `declareFiles` converts its inputs. */
+/** Returns the handlers for a resource type that manages files. `declareFiles` converts its inputs. For a change, it also gets the stored ones. */
 export function filesLifecycle<Inputs extends CommonInputs>(
-  declareFiles: (session: ClusterSession, inputs: Inputs) => DeclaredFiles,
+  declareFiles: (session: ClusterSession, inputs: Inputs, previous?: Inputs) => DeclaredFiles,
   estimateDisruption: EstimateDisruption = () => "stop",
 ): Omit<ResourceType<Inputs, FilesOutputs>, "name" | "schema" | "inputNames" | "normalize"> {
   const rolloutOf = (session: ClusterSession, state: Inputs & FilesOutputs): PreviousRollout => ({
@@ -430,19 +479,20 @@ export function filesLifecycle<Inputs extends CommonInputs>(
   return {
     traits: filesTraits,
     outsideCib: filesOutsideCib(estimateDisruption),
-    preflight: ({ session, inputs, previous }) => preflightFiles(session, declareFiles(session, inputs), !previous),
+    preflight: ({ session, inputs, previous }) =>
+      preflightFiles(session, declareFiles(session, inputs, previous), !previous),
     previewChange: ({ session, inputs, previous }) =>
-      previewFiles(declareFiles(session, inputs), rolloutOf(session, previous)),
+      previewFiles(declareFiles(session, inputs, previous), rolloutOf(session, previous)),
     isUnfinished: hasUnfinishedWork,
     apply: ({ session, inputs, previous }) =>
-      applyFiles(declareFiles(session, inputs), previous && rolloutOf(session, previous)),
+      applyFiles(declareFiles(session, inputs, previous), previous && rolloutOf(session, previous)),
     awaitReady: () => Promise.resolve({}),
     placedResources: () => [],
     async read({ session, state }) {
       const outputs = await readFiles(declareFiles(session, state), state);
       return { ...state, pendingNodes: undefined, drift: undefined, ...outputs };
     },
-    // The files stay: a running service may still need them, and their original content is no longer known.
+    // The files stay: a running service may still need them.
     async delete({ session, state }) {
       if (sameIdReplacementInputs(session, state)) return;
       await session.queue.locks.run(filesLock, () => forgetFiles(declareFiles(session, state)));

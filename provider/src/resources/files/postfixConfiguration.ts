@@ -53,9 +53,21 @@ import { postfixTrial } from "./postfixTrial";
 import { expectServers, type ServerExpectation } from "../../postfix/trial/expectation";
 import type { PostfixConfigurationArgs, PostfixConfigurationOutputs } from "../../sdk/postfixConfiguration";
 import { maxDisruptionSchema } from "../commonSchema";
+import type { ResourceType } from "../../lifecycle/resourceType";
 import { define, inputsOf } from "../../lifecycle/define";
-import { withPaddedModes } from "./schema";
-import { filesLifecycle, limitRolloutDisruption, type DeclaredFiles, isServiceStopped } from "./lifecycle";
+import { isCertificateOnly } from "../../common/certificateOnly";
+import { findOtherChanges, onlyCertificate } from "./certificateOnly";
+import { changedInputs } from "../../lifecycle/changedInputs";
+import { changeKey } from "../../lifecycle/context";
+import { mapDefaults, postfixFileDefaults } from "../../plan/permissions";
+import { withDeclaredModes, withoutFormerDefaults, withPostfixPermissions } from "./permissions";
+import {
+  filesLifecycle,
+  limitRolloutDisruption,
+  type DeclaredFiles,
+  type FilesOutputs,
+  isServiceStopped,
+} from "./lifecycle";
 import { connection, flag, id, ip, unit, unknownValue } from "../../lifecycle/schema";
 import { postfixSchema, checkDuplicateFiles } from "./postfixSchema";
 import { findServerProviders } from "./postfixServers";
@@ -100,10 +112,10 @@ const isSecondaryInstance = (unit: unknown): boolean =>
 const lifecycle = reportingLeftovers(
   "postfixConfiguration",
   findPostfixLeftovers,
-  filesLifecycle(declareFiles, estimateDisruption),
+  filesLifecycle(declareChange, estimateDisruption),
 );
 
-export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
+export const postfixConfiguration: ResourceType = define<PostfixConfigurationOutputs>()({
   name: "postfixConfiguration",
   schema,
   hasCibId: false,
@@ -114,8 +126,13 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
     addedSettings: addedSettingsRevision(),
     // Several unit names, or none, mean the default instance. Drop them, so that they cause no diff.
     ...(isSecondaryInstance(unitName) ? { unit: unitName } : {}),
-    ...(maps === undefined ? {} : { maps: withPaddedModes(maps) }),
-    ...(files === undefined ? {} : { files: withPaddedModes(files) }),
+    ...(maps === undefined ? {} : { maps: withDeclaredModes(maps, mapDefaults) }),
+    ...(files === undefined ? {} : { files: withDeclaredModes(files, postfixFileDefaults) }),
+  }),
+  declaredInputs: (state, news) => ({
+    ...state,
+    maps: withoutFormerDefaults(state.maps, news?.maps, mapDefaults),
+    files: withoutFormerDefaults(state.files, news?.files, postfixFileDefaults),
   }),
   ...lifecycle,
   async preflight(request) {
@@ -128,13 +145,19 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
       warnOfMissingPackages(session, inputs.resourceId, instanceOfUnit(inputs.unit)),
     ]);
   },
-  async validate({ session, inputs }) {
+  async validate({ session, inputs, previous }) {
     recordPartlyKnownFiles(session, "postfixConfiguration", inputs);
-    return undefined;
+    if (!isCertificateOnly()) return undefined;
+    const changed = changedInputs(postfixConfiguration, previous, inputs);
+    return findOtherChanges(String(inputs.resourceId), changed, Object.keys(previous).length === 0);
   },
   async apply(request) {
     if (request.inputs.service !== undefined) await lookForServingRelay(request.session, request.inputs);
-    return lifecycle.apply(request);
+    const applied = await lifecycle.apply(request);
+    if (!request.previous || !isCertificateOnly()) return applied;
+    // The next update still has this work to do.
+    const { drift, addedSettings } = request.previous as Inputs & FilesOutputs;
+    return { ...applied, outputs: { ...applied.outputs, drift, addedSettings } };
   },
   // The trial run of Postfix waits up to 20 s for the SMTP greeting, and ends after at most 50 s.
   preflightSeconds: 120,
@@ -179,6 +202,13 @@ const inspectionCommands = (instance: string, folder: string): string[][] => [
   ["/bin/sh", "-c", 'test -s "$1" && test -s "$2"', "ssl-cert", debian.placeholder.certificate, debian.placeholder.key],
 ];
 
+function declareChange(session: ClusterSession, inputs: Inputs, previous?: Inputs): DeclaredFiles {
+  if (!previous || !isCertificateOnly()) return declareFiles(session, inputs);
+  const current = { ...inputs, addedSettings: previous.addedSettings };
+  const before = declareFiles(session, { ...current, tls: previous.tls });
+  return onlyCertificate(postfixConfigFolder(instanceOfUnit(inputs.unit)), declareFiles(session, current), before);
+}
+
 function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
   const { resourceId, service, address, requires = [] } = inputs;
   const instance = instanceOfUnit(inputs.unit);
@@ -194,6 +224,8 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     ...(inputs.tls ? { tls: inputs.tls } : {}),
     hasAdditions: inputs.addedSettings === addedSettingsRevision(),
   };
+  const postfixOn = (nodes: readonly FilesNode[]): DeclaredPostfix =>
+    withPostfixPermissions(session, changeKey(postfixConfiguration, inputs), postfix, nodes);
   return {
     session,
     resource: resourceId,
@@ -204,7 +236,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     look: {
       paths: managedPostfixPaths(postfix),
       texts: [main, master],
-      owners: declaredPostfixFiles(postfix),
+      owners: declaredPostfixFiles(postfixOn([])),
       reports: [
         ...commands,
         listRoutesCommand(folder, postfix.main, session.connection),
@@ -216,7 +248,8 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
       // Report a missing Postfix first. Otherwise the user would be told to create its folder and group by hand.
       for (const target of nodes) parseNodePostfix(resourceId, target);
     },
-    wanted: (target) => planPostfixFiles(resourceId, postfix, parseNodePostfix(resourceId, target)),
+    wanted: (target, others = []) =>
+      planPostfixFiles(resourceId, postfixOn([target, ...others]), parseNodePostfix(resourceId, target)),
     ...postfixChecks(session, postfix),
     trial:
       inputs.trial === false

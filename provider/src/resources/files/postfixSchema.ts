@@ -5,7 +5,7 @@ import { X509Certificate, createPrivateKey } from "node:crypto";
 import { z } from "zod";
 import { normalizePem } from "../../postfix/declaredText";
 import { postfixFilePaths, resolvePostfixPath } from "../../postfix/desiredFiles";
-import { account, content, file, mode, namedFiles } from "./schema";
+import { content, file, namedFiles } from "./schema";
 import { text, controlCharacter, rejectInput } from "../../lifecycle/schema";
 
 const expectedMainValue = `a string, a number, true or false, a list of strings, null, or { perNode: { NODE: value } }`;
@@ -60,13 +60,7 @@ const masterFields = z
 
 const mapType = text(`a map type, such as "lmdb"`, (value) => /^[a-z][a-z0-9]*$/.test(value));
 
-const map = z.strictObject({
-  content,
-  type: mapType.optional(),
-  owner: account.default("root"),
-  group: account.default("postfix"),
-  mode: mode.default("0640"),
-});
+const map = file.extend({ type: mapType.optional() });
 
 const tls = z.strictObject({ key: content, cert: content }).superRefine(({ key, cert }, context) => {
   const problem = findTlsProblem(normalizePem(key), normalizePem(cert));

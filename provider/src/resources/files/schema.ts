@@ -1,6 +1,5 @@
 /** The input schemas that SynchronizedFiles and PostfixConfiguration share. */
 import { z } from "zod";
-import { padFileMode } from "../../model/files";
 import { text, rejectInput } from "../../lifecycle/schema";
 
 /** Whether the value is a normalized absolute path without control characters or braces, which mark placeholders. */
@@ -12,11 +11,14 @@ function isPath(value: string): boolean {
   );
 }
 
-export const account = text(`the name or the number of a user or group on the nodes, such as "root"`, (value) =>
-  /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}\$?$/.test(value),
-);
+/** The empty string stands for the default, which depends on the node. See plan/permissions.ts. */
+const account = text(`the name or the number of a user or group on the nodes, such as "root"`, (value) =>
+  /^([A-Za-z0-9_][A-Za-z0-9_.-]{0,63}\$?)?$/.test(value),
+).default("");
 
-export const mode = text(`the mode of a file in octal digits, such as "0640"`, (value) => /^0?[0-7]{3}$/.test(value));
+const mode = text(`the mode of a file in octal digits, such as "0640"`, (value) =>
+  /^(0?[0-7]{3})?$/.test(value),
+).default("");
 
 /** The content of a file. The error message omits the value, because it may be a secret. */
 export const content = z.string({
@@ -24,12 +26,7 @@ export const content = z.string({
     issue.input === undefined ? "is missing: it must be the text of the file" : "must be the text of the file",
 });
 
-export const file = z.strictObject({
-  content,
-  owner: account.default("root"),
-  group: account.default("root"),
-  mode: mode.default("0644"),
-});
+export const file = z.strictObject({ content, owner: account, group: account, mode });
 
 const expectedFiles = `an object such as { "/etc/haproxy/haproxy.cfg": { content } }`;
 
@@ -97,15 +94,4 @@ export function checkPlaceholders(inputs: { files?: unknown; check?: unknown }, 
           ["check"],
           `refers to {${name}}, which is neither a declared file nor a folder that contains one`,
         );
-}
-
-/** Returns the map of files with each mode padded to four digits, so that "644" and "0644" cause no diff. */
-export function withPaddedModes(files: unknown): unknown {
-  if (typeof files !== "object" || files === null) return files;
-  return Object.fromEntries(
-    Object.entries(files).map(([name, entry]: [string, unknown]) => {
-      const hasMode = typeof entry === "object" && entry !== null && "mode" in entry && typeof entry.mode === "string";
-      return [name, hasMode ? { ...entry, mode: padFileMode(String(entry.mode)) } : entry];
-    }),
-  );
 }

@@ -5,7 +5,7 @@ import { maxDisruptionSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { filesLifecycle, limitRolloutDisruption, removeFiles, type DeclaredFiles, isServiceStopped } from "./lifecycle";
 import { id, connection, flag } from "../../lifecycle/schema";
-import { checkPlaceholders, command, fileMap, folderList, withPaddedModes } from "./schema";
+import { checkPlaceholders, command, fileMap, folderList } from "./schema";
 import type { ClusterSession } from "../../session/clusterSession";
 import { isLauncher, packageOfLauncher, reprobedIds, withSource } from "../../postfix/agent/files";
 import { findInheritedLaunchers, removeFormerLibraries, reprobesOn } from "./agentFiles";
@@ -14,6 +14,12 @@ import { describeKeptFiles, reportingLeftovers, type Leftovers } from "./leftove
 import { isProperties, type Properties } from "../../manifest/inputs";
 import { isPackageFile } from "../../model/files";
 import { readersOfFiles } from "../../postfix/fileReaders";
+import { changeKey } from "../../lifecycle/context";
+import { keepCopies } from "../../files/copies";
+import type { FilesNode } from "../../files/inspect";
+import { fileDefaults } from "../../plan/permissions";
+import { findForeignFiles } from "./foreignContent";
+import { permittedFile, withDeclaredModes, withoutFormerDefaults } from "./permissions";
 
 const schema = inputsOf<SynchronizedFilesArgs>()({
   connection,
@@ -42,7 +48,8 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
   schema,
   hasCibId: false,
   providedFiles: ({ files }) => Object.keys(files ?? {}),
-  normalize: (inputs) => ({ ...inputs, files: withPaddedModes(inputs.files) }),
+  normalize: (inputs) => ({ ...inputs, files: withDeclaredModes(inputs.files, fileDefaults) }),
+  declaredInputs: (state, news) => ({ ...state, files: withoutFormerDefaults(state.files, news?.files, fileDefaults) }),
   ...lifecycle,
   outsideCib: { ...lifecycle.outsideCib!, installedAgents: ({ activate }) => reprobedIds(activate) },
   async validate({ session, inputs }) {
@@ -95,7 +102,7 @@ function findLeftovers(previous: Properties, declared: readonly Properties[]): L
 async function removeUndeclaredFiles(
   session: ClusterSession,
   { resourceId, activate }: Inputs,
-  before: Pick<Inputs, "files" | "folders">,
+  before: Inputs,
   after: Pick<Inputs, "files" | "folders">,
 ): Promise<void> {
   const paths = Object.keys(before.files).filter((path) => !(path in after.files));
@@ -105,6 +112,11 @@ async function removeUndeclaredFiles(
     paths,
     folders,
     activate: activate && reprobedIds(activate).length === 0 ? [activate] : [],
+    beforeDelete(nodes) {
+      const declared = declareFiles(session, before);
+      const foreign = nodes.map((at) => findForeignFiles(at, paths, { files: [], builds: [] }, declared));
+      return keepCopies(session.reporter, resourceId, foreign);
+    },
   });
 }
 
@@ -118,6 +130,10 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
   const files = Object.entries(inputs.files)
     .sort(([left], [right]) => (left < right ? -1 : 1))
     .map(([path, file]) => withSource({ path, ...file }));
+  const filesOn = (nodes: readonly FilesNode[]) =>
+    files.map((file) =>
+      permittedFile(session, [changeKey(synchronizedFiles, inputs), "files", file.path], file, fileDefaults, nodes),
+    );
   const agents = reprobedIds(activate);
   // The activation of the package's own files touches no running service.
   const isFromUser = !files.every(({ path }) => isPackageFile(path));
@@ -135,10 +151,10 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
       folders,
       paths: files.map(({ path }) => path),
       texts: [],
-      owners: files.map(({ path, owner, group }) => ({ path, owner, group })),
+      owners: filesOn([]).map(({ path, owner, group }) => ({ path, owner, group })),
       reports: [],
     },
-    wanted: () => ({ files, builds: [] }),
+    wanted: (node, others = []) => ({ files: filesOn([node, ...others]), builds: [] }),
     checks: check ? [check] : [],
     isUnproven: isFromUser && !check && !restartsService(activate),
     watchedCluster: isFromUser && activate ? session : undefined,
