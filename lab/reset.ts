@@ -157,7 +157,7 @@ ip -o -4 address show dev "$2" | while read -r _ _ _ address _; do
   [ "\${address%/*}" = "$1" ] || ip address delete "$address" dev "$2"
 done
 
-rm -rf /var/lib/pulumi-pacemaker-files
+rm -rf /var/lib/pulumi-pacemaker-files /var/backups/pulumi-pacemaker
 fresh=yes
 if ! diff -rq "$3/postfix" /etc/postfix >/dev/null; then
   rm -rf /etc/postfix

@@ -24,12 +24,11 @@ export async function guideProject(t: TestContext, lab: Lab, settings: Settings 
   return project;
 }
 
-/** The guide's parameters of Postfix once it has a certificate, with the lab's relay. */
+/** The guide's parameters of Postfix, with the lab's relay. */
 export const relaySettings: Settings = {
   "postfix.myhostname": "mail.example.org",
   "postfix.mynetworks": "127.0.0.0/8 192.0.2.0/24",
   "postfix.relayhost": relayHost,
-  "postfix.smtpd_tls_security_level": "may",
 };
 
 const agentSettings: Readonly<Record<BmcProtocol, Settings>> = {

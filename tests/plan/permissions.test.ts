@@ -37,6 +37,8 @@ const cases: readonly [title: string, expected: string, Case][] = [
   ["a new key with a group", "root:dkim 0640 closed", { declared: { content: key, group: "dkim" } }],
   ["a new key with an owner", "dkim:root 0600 closed", { declared: { content: key, owner: "dkim" } }],
   ["a new password", "root:root 0600 closed", { declared: { content: password } }],
+  ["a new list of passwords", "root:root 0600 closed", { declared: { path: "/etc/app/passwd" } }],
+  ["a new list of exceptions", "root:root 0644", { declared: { path: "/etc/passenger/bypass.map" } }],
   ["a new Pulumi secret", "root:root 0600 closed", { isSecret: true }],
   ["an open key", "root:root 0600 closed", { found: ["root:root 0644"], declared: { content: key } }],
   ["an open key of a group", "root:dkim 0640 closed", { found: ["root:dkim 0644"], declared: { content: key } }],

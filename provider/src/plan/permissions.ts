@@ -1,4 +1,5 @@
 /** Chooses the owner, the group and the mode of a file for which the program names no mode. */
+import { posix } from "node:path";
 import { secrecyOf } from "../common/secrecy";
 import type { DesiredFile, ObservedFile, Permissions } from "../model/files";
 
@@ -59,7 +60,9 @@ export function withPermissions(
   if (!isPublic(existing ?? defaults)) return over(kept);
   // So far, Postfix has read this table as any user may.
   if (!isPublic(defaults)) return over({ ...kept, group: defaults.group, mode: modeOf(bitsOf(kept.mode) | 0o040) });
-  const isSecret = isKey || isMarked || secrecyOf({ kind: "file", name: file.path, value: file.content }) === "likely";
+  // A wrong guess would lock a reader out, so a folder's name and words such as "bypass" do not count.
+  const name = posix.basename(file.path).replace(/bypass|passthrough/gi, "");
+  const isSecret = isKey || isMarked || secrecyOf({ kind: "file", name, value: file.content }) === "likely";
   if (!isSecret) return over(kept);
   // Many programs may read such a file, as they do main.cf, and a guess must not lock them out.
   if (existing && !isKey) return { ...over(kept), secrecy: "exposed" };

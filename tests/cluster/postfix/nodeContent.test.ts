@@ -94,6 +94,7 @@ test("the files that the nodes have", async (t) => {
     await renew();
     await renew();
     assert.deepEqual(await Promise.all(["node-01", "node-02"].map(versions)), before);
+    assert.deepEqual(await onEveryNode(lab, "postconf -h smtpd_tls_security_level"), everywhere(lab, "may\n"));
     assert.doesNotMatch(await project.exportText(), /canary/);
 
     succeeded(await project.up());

@@ -6,6 +6,7 @@ import { contentDigest, type DesiredFile } from "../../model/files";
 import { planFiles } from "../../plan/files";
 import { postfixFilePaths } from "../../postfix/desiredFiles";
 import { editMainCf, parseMainCf } from "../../postfix/mainCf";
+import { withoutTemporarySettings } from "../../postfix/temporarySettings";
 import type { DeclaredFiles } from "./lifecycle";
 
 const contentInputs = ["main", "master", "maps", "files"];
@@ -41,7 +42,7 @@ export function onlyCertificate(folder: string, declared: DeclaredFiles, before:
   const { main, key, cert } = postfixFilePaths(folder);
   const isTls = (path: string): boolean => path === key || path === cert;
   const parametersOf = ({ wanted }: DeclaredFiles, at: FilesNode): ReadonlyMap<string, string> =>
-    parseMainCf(wanted(at).files.find(({ path }) => path === main)!.content);
+    parseMainCf(withoutTemporarySettings(wanted(at).files.find(({ path }) => path === main)!.content));
 
   const mainOf = (at: FilesNode): string => {
     const [old, next] = [parametersOf(before, at), parametersOf(declared, at)];

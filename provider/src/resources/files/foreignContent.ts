@@ -5,6 +5,7 @@ import { copyFolder, type ForeignFiles } from "../../files/copies";
 import type { FilesNode } from "../../files/inspect";
 import { contentDigest, isPackageFile, type DesiredFile } from "../../model/files";
 import type { DesiredFiles } from "../../plan/files";
+import { withoutTemporarySettings } from "../../postfix/temporarySettings";
 
 /** What a resource declares. The files in `look.texts` are edited in place, so only a part of them is declared. */
 interface Declaration {
@@ -38,11 +39,12 @@ export function findForeignFiles(
   const { files } = at.inspection;
   const before = wholeFiles(previous, at);
   const isKnown = (path: string): boolean => {
-    const { sha256, written } = files[path] ?? {};
+    const { sha256, written, text } = files[path] ?? {};
     if (sha256 === undefined) return false;
     const build = desired.builds.find(({ makes }) => makes === path);
     return (
       sha256 === written ||
+      (text !== undefined && contentDigest(withoutTemporarySettings(text)) === written) ||
       [...desired.files, ...before].some(
         (one) => one.path === path && sha256 === (one.digest ?? contentDigest(one.content)),
       ) ||
