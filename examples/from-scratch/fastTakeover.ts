@@ -8,7 +8,7 @@ export const fastTakeover = {
   },
   stack: {
     standby: "hot" as const,
-    healthCheck: { acceptsMail: true, network: true, interval: "1s", timeout: "1s", failures: 2 },
+    healthCheck: { interval: "1s", timeout: "1s", failures: 2 },
   },
   // The DC pauses for a second if it starts a transition while its own updates of the CIB are pending.
   properties: { "transition-delay": "20ms" },

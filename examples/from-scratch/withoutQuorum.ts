@@ -10,8 +10,7 @@ export const withoutQuorum = {
   },
   stack: {
     waitForQuorum: false,
-    standby: "hot" as const,
-    healthCheck: { acceptsMail: true, network: true, interval: "4s", timeout: "1s", failures: 2 },
+    healthCheck: { interval: "4s", timeout: "1s", failures: 2 },
   },
   properties: {
     ...fastTakeover.properties,

@@ -60,9 +60,6 @@ const postfix: pacemaker.PostfixArgs = {
   },
 };
 
-// The gateway does not move back to a node that returns, because that would be a second outage.
-new pacemaker.ResourceDefaults("stay", { values: { "resource-stickiness": 100 } });
-
 const smtp = new pacemaker.SmtpStack(
   "smtp",
   {
@@ -78,9 +75,7 @@ const smtp = new pacemaker.SmtpStack(
     ],
     postfix,
     listeningPorts: [25, 587],
-    healthCheck: { acceptsMail: true, network: true },
     gracePeriod: "10s",
-    autoDrain: true,
   },
   { dependsOn: files },
 );

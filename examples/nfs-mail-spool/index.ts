@@ -20,11 +20,7 @@ const mail = new pacemaker.SmtpStack(
   {
     ip: config.require("ip"),
     cidrNetmask: config.requireNumber("cidrNetmask"),
-    healthCheck: { network: true },
     gracePeriod: "10s",
-    autoDrain: true,
-    // When a failed node returns, the stack stays where it is.
-    meta: { "resource-stickiness": 100 },
     spool: {
       device: config.require("device"),
       fstype: config.require("fstype"),

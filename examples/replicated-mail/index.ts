@@ -31,10 +31,7 @@ const smtp = new pacemaker.SmtpStack("smtp", {
   connection: cluster.connection,
   ip: config.require("ip"),
   cidrNetmask: config.requireNumber("cidrNetmask"),
-  healthCheck: { acceptsMail: true, network: true },
   gracePeriod: config.get("gracePeriod") ?? "10s",
-  autoDrain: true,
-  meta: { "resource-stickiness": 100 },
   postfix: main || tls ? { main, tls } : undefined,
   spool: { replicate: config.require("disk") },
 });

@@ -1,7 +1,10 @@
 /** The stack that the delivery rounds, their test and their bench deploy: the cold program, with a relay. */
 import { relayHost } from "../mail/relay";
 
-/** The inputs of the cold program, which docs/getting-started/first-use.md shows. It sets no standby. */
+/**
+ * The inputs of the cold program, which docs/getting-started/first-use.md shows. It sets no standby. The defaults are
+ * spelled out for `withOnly`, and the stickiness also outweighs the preferences of tests.
+ */
 export const coldInputs = {
   healthCheck: { acceptsMail: true, network: true },
   gracePeriod: "10s",

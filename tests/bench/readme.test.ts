@@ -20,9 +20,12 @@ test("the program of first-use.md has the inputs that the bench measures", () =>
     .map((line) => line.replace(/[\s"]|,$/g, ""))
     .filter((line) => !/^(ip|cidrNetmask):/.test(line));
   const measuredInputs = Object.entries(deliveryInputs("cold"))
-    .filter(([name]) => name !== "standby" && name !== "postfix")
+    .filter(([name]) => !["standby", "postfix", "healthCheck", "autoDrain", "meta"].includes(name))
     .map(([name, value]) => `${name}:${JSON.stringify(value).replaceAll('"', "")}`);
   assert.deepEqual(shownInputs, measuredInputs);
+  // The page leaves out what is on by default.
+  const { healthCheck, autoDrain } = deliveryInputs("cold");
+  assert.deepEqual([healthCheck, autoDrain], [{ acceptsMail: true, network: true }, true]);
 });
 
 describe("the README's figures are the recorded ones", () => {

@@ -37,7 +37,7 @@ describe("examples/nfs-mail-spool", () => {
   test("the objects in the cluster are those of the earlier version, so that a deployed copy is taken over", () => {
     const ids = ["mail_spool", "mail_ip", "mail_service", "mail-stack"].map((name) => inputs(name).resourceId);
     assert.deepEqual(ids, ["mail_spool", "mail_ip", "mail_postfix", "mail"]);
-    assert.deepEqual(inputs("mail-stack").meta, { "resource-stickiness": 100 });
+    assert.equal(inputs("mail_ip").sticky, true);
     assert.deepEqual(inputs("mail_spool").operations, {
       start: { timeout: "60s" },
       stop: { timeout: "60s" },

@@ -79,6 +79,8 @@ const signedBy = (members: string): Given => ({
   },
 });
 
+export const uncheckedStack = (): Given => ({ resources: device() + stack });
+
 /** A cold stack with a health check. `operations` are those of Postfix. */
 export function checkedStack({ operations = monitor(), values = {} } = {}): Given {
   const service = primitive("mail", "systemd:postfix@-", { operations });
@@ -902,23 +904,5 @@ export const cases: Readonly<Record<string, Case>> = {
       ],
     ],
     hasNot: [{ resources: web() }, { resources: web(), nodes: { "node-02": { units: [unit(nginx("disabled"))] } } }],
-  },
-  "no-health-check": {
-    has: [
-      ["mail", undefined, { resources: device() + stack }],
-      ["mail", undefined, { resources: `<group id="g">${spool()}${address("ip", "192.0.2.25")}${mail}</group>` }],
-      [
-        "mail",
-        undefined,
-        { resources: address("ip", "192.0.2.25") + clone("mail-clone", mail), constraints: beside("ip", "mail-clone") },
-      ],
-    ],
-    hasNot: [
-      checkedStack(),
-      { resources: mail },
-      { resources: `<group id="g">${address("ip", "192.0.2.25")}${web()}</group>` },
-      // An SmtpStack cannot declare a group that begins with something else.
-      { resources: `<group id="g">${oracle}${address("ip", "192.0.2.25")}${mail}</group>` },
-    ],
   },
 };

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { describe } from "node:test";
 import { runLintRules, runRecommendationRules, lintRules } from "../../provider/src/lint";
-import { cases, checkedStack } from "./cases";
+import { cases, checkedStack, uncheckedStack } from "./cases";
 import { gatedStack } from "./gateCases";
 import { evidence, primitive, type Given } from "./given";
 
@@ -44,8 +44,7 @@ describe("lint rules", () => {
   });
 
   test("a stack causes no findings, with or without a health check", () => {
-    const [[, , unchecked]] = cases["no-health-check"]!.has as [[string, undefined, Given]];
-    assert.deepEqual(runLintRules(evidence(unchecked)), []);
+    assert.deepEqual(runLintRules(evidence(uncheckedStack())), []);
     assert.deepEqual(runLintRules(evidence({ ...checkedStack(), longestOutage: 30_000 })), []);
   });
 

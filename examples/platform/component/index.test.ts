@@ -25,7 +25,7 @@ before(async () => {
 
 test("a relay is in hot standby, and stays on its node when another one returns", () => {
   assert.equal(inputs["plain-stack"]?.standby, "hot");
-  assert.equal(inputs.plain_ip?.meta["resource-stickiness"], 100);
+  assert.equal(inputs.plain_ip?.sticky, true);
 });
 
 test("Postfix knows its name and the floating address", () => {

@@ -29,9 +29,7 @@ export class MailRelay extends pulumi.ComponentResource {
         cidrNetmask: args.cidrNetmask ?? 24,
         maxDisruption: args.maxDisruption,
         standby: "hot",
-        healthCheck: { acceptsMail: true, network: true },
         gracePeriod: "10s",
-        meta: { "resource-stickiness": 100 },
         // In hot standby, Postfix starts without the address, and knows it only from `proxy_interfaces`.
         postfix: { main: { myhostname: args.hostname, proxy_interfaces: args.ip } },
       },

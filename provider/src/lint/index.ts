@@ -9,7 +9,6 @@ import { constraintRules } from "./rules/constraints";
 import { disagreementRules } from "./rules/disagreements";
 import { earlyTakeoverRules } from "./rules/earlyTakeover";
 import type { LintEvidence, LintProblem, LintRule } from "./evidence";
-import { healthCheckRules } from "./rules/healthCheck";
 import { needrestartRules } from "./rules/needrestart";
 import { nodeRules } from "./rules/nodes";
 import { resourceRules } from "./rules/resources";
@@ -42,7 +41,7 @@ const findingRules: Rules = {
  * Rules that recommend an optional feature or setting. They do not affect the exit code, so adding one does not make a
  * cluster fail lint.
  */
-const recommendationRules: Rules = { ...healthCheckRules, ...unlimitedStopRules };
+const recommendationRules: Rules = unlimitedStopRules;
 
 export const lintRules: Rules = { ...findingRules, ...recommendationRules };
 

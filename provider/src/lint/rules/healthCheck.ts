@@ -1,38 +1,10 @@
-/** The lint rule that recommends a `healthCheck` for an SmtpStack, and the check's detection time for other rules. */
+/** The detection time of a health check, for the rules on outages. */
 import type { Primitive } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 import { healthCheckDefaults, healthCheckOf } from "../../model/healthCheck";
 import { isDisabled } from "../../marks/staged";
-import { findPostfixStacks, type PostfixStack } from "../../postfix/stacks";
-import type { LintEvidence, LintRule } from "../evidence";
-import { spoolOfService } from "./spool";
+import type { LintEvidence } from "../evidence";
 import { findMonitor } from "../../plan/monitors";
-
-export const healthCheckRules = {
-  "no-health-check": (evidence) =>
-    findPostfixStacks(evidence.cib)
-      .filter((stack) => fitsSmtpStack(evidence, stack))
-      .filter(({ service }) => !healthCheckOf(evidence.cib, service.id))
-      .map(({ service }) => ({
-        object: service.id,
-        why: "Pacemaker does not notice when Postfix hangs, and notices a crash only at the next monitor: no mail is accepted in the meantime.",
-        otherwise: `Declare "healthCheck: { acceptsMail: true }" on its SmtpStack.`,
-      })),
-} satisfies Record<string, LintRule>;
-
-/**
- * Whether a Postfix service has the structure of an SmtpStack, the only class with a `healthCheck` input: the service
- * is a systemd unit, and its group, if any, begins with the IPaddr2 address, or with a spool and that address.
- */
-function fitsSmtpStack(evidence: LintEvidence, { service, addresses: [address] }: PostfixStack): boolean {
-  const group = evidence.cib.groups.get(service.group ?? "");
-  const beginsWithSpool = group?.members[0] === spoolOfService(evidence, service)?.id;
-  return (
-    service.agent.startsWith("systemd:") &&
-    address?.agent === "ocf:heartbeat:IPaddr2" &&
-    (!group || (group.members[beginsWithSpool ? 1 : 0] === address.id && !group.parent))
-  );
-}
 
 /**
  * Returns the longest time that the health check of a service takes to detect a failure, in milliseconds. Returns

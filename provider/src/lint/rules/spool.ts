@@ -33,7 +33,7 @@ export const spoolRules = {
 } satisfies Record<string, LintRule>;
 
 /** Returns the spool of a primitive that runs Postfix. Without data from a node, the default queue directory counts. */
-export function spoolOfService({ cib, nodes }: LintEvidence, service: Primitive): Primitive | undefined {
+function spoolOfService({ cib, nodes }: LintEvidence, service: Primitive): Primitive | undefined {
   const instance = instanceRunBy(service);
   if (instance === undefined) return undefined;
   const [configured] = [...nodes.values()].flatMap(
