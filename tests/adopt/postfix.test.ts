@@ -247,3 +247,10 @@ for (const [args, message] of [
     assert.equal(code, 2);
     assert.ok(stderr.includes(message), stderr);
   });
+
+test("a container's log on its standard output is not carried over, because no unit starts with it", async () => {
+  const { input, subjects } = await adoptFake({ main: "maillog_file = /dev/stdout" });
+  assert.equal(input.main.maillog_file, null);
+  assert.ok(subjects("changed").includes("maillog_file"));
+  assert.equal((await adoptFake({ main: "maillog_file = /dev/null" })).input.main.maillog_file, "/dev/null");
+});

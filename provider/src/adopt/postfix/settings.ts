@@ -33,6 +33,16 @@ export function declareSettings(
     main.set(name, value);
     notes.push(note("changed", name, `It is set to "${value}", which the server uses without that setting. ${why}`));
   }
+  if (/^\/(dev\/(std(out|err)|fd\/)|proc\/)/.test(main.get("maillog_file") ?? "")) {
+    main.set("maillog_file", null);
+    notes.push(
+      note(
+        "changed",
+        "maillog_file",
+        "It is removed, because systemd cannot start Postfix with it. The log goes to syslog.",
+      ),
+    );
+  }
   const defaults = compareDefaults({ ...server, main: new Map([...server.main, ...configuration.main]) });
   for (const [name, value] of defaults.kept) if (!main.has(name)) main.set(name, value);
   notes.push(...defaults.notes);
