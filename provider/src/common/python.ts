@@ -39,3 +39,15 @@ export const runPython = `env LC_ALL=C.UTF-8 "$(${findPython})" -I`;
 export function pythonCommand(...args: readonly string[]): string[] {
   return ["/bin/sh", "-c", `exec ${runPython} "$@"`, "python3", ...args];
 }
+
+/** Like `pythonCommand` with "-c", for a program that may be longer than the 128 KiB which Linux allows one argument. */
+export function longPythonCommand(program: string, ...args: readonly string[]): string[] {
+  const pieces = program.match(/[^]{1,30000}/gu) ?? [];
+  const where = `sys.argv[1:${pieces.length + 1}]`;
+  return pythonCommand(
+    "-c",
+    `import sys; program = "".join(${where}); del ${where}; exec(program)`,
+    ...pieces,
+    ...args,
+  );
+}

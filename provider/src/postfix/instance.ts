@@ -28,6 +28,10 @@ export function postfixConfigFolder(instance: string): string {
   return instance === defaultPostfixInstance ? "/etc/postfix" : `/etc/postfix-${shortInstanceName(instance)}`;
 }
 
+/** The reverse of `postfixConfigFolder`. The name is spelled as postmulti does. */
+export const instanceOfConfigFolder = (folder: string): string =>
+  /^\/etc\/(postfix-.+)$/.exec(folder)?.[1] ?? defaultPostfixInstance;
+
 /**
  * Removes the prefix "postfix-" from an instance name. postmulti requires the prefix, but Debian 13 omits it in unit
  * names.

@@ -1,4 +1,4 @@
-"""Replaces main.cf under open sessions, and prints how each of them has ended. The argument is the program of the hold."""
+"""Replaces main.cf under open sessions, and prints how each has ended. The argument is the program of the hold."""
 
 import json
 import os

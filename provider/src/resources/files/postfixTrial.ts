@@ -1,10 +1,11 @@
-/** Defines the trial that tests a new Postfix configuration with SMTP sessions, before and after it goes live. */
+/** Defines the trial that tests a new Postfix configuration with a start and with SMTP sessions. */
 import type { FilesNode } from "../../files/inspect";
 import type { TrialFinding, Trial } from "../../files/trial";
 import type { Warn } from "../../common/reporter";
 import type { TimeoutScale } from "../../common/timeoutFactor";
+import { instanceOfConfigFolder, postfixServiceNames } from "../../postfix/instance";
 import type { ServerExpectation } from "../../postfix/trial/expectation";
-import { pythonCommand } from "../../common/python";
+import { longPythonCommand, pythonCommand } from "../../common/python";
 import { programOf } from "../../python/program";
 
 /** The wording for each external server that Postfix may depend on, keyed by the `subject` of the finding. */
@@ -24,6 +25,10 @@ function describeFinding({ kind, subject }: TrialFinding): string {
   switch (kind) {
     case "fails":
       return `${subject} fails in a trial of the new configuration`;
+    case "new-start":
+      return `${subject} would no longer start`;
+    case "start":
+      return `${subject} does not start in a trial, with the present files either`;
     case "awaited":
       return `${subject} needs a file that a SynchronizedFiles resource of the program installs, and will be tested again during the update`;
     case "worse":
@@ -65,25 +70,27 @@ export interface TrialOptions {
 
 /**
  * Returns the trial of a Postfix configuration. It holds an SMTP dialogue with each service, first of a temporary
- * Postfix that runs on the staged copy of the files, and then of the live Postfix.
+ * Postfix that runs on the staged copy of the files, and then of the live Postfix. It also runs the
+ * start commands of the node's unit on the staged copy.
  */
 export function postfixTrial({ folder, paths, pathsOfOthers, expectation, warn, scale = {} }: TrialOptions): Trial {
   const mentionsFileOfOtherResource = ({ lines }: TrialFinding): boolean =>
     lines.some((line) => pathsOfOthers.some((path) => line.includes(path)));
   return {
     staged: (node, isPreflight) => [
-      ...pythonCommand("-c", programOf("trial.staged", scale)),
+      ...longPythonCommand(programOf("trial.staged", scale)),
+      postfixServiceNames(instanceOfConfigFolder(folder)).join(" "),
       JSON.stringify(expectation(node, isPreflight)),
       folder,
       `{${folder}}`,
       ...paths,
     ],
     live: pythonCommand("-c", programOf("trial.live", scale), folder),
-    refusing: ["fails", "worse", "new-server", "new-transport", "new-jail"],
+    refusing: ["fails", "new-start", "worse", "new-server", "new-transport", "new-jail"],
     inPreview(finding) {
       // Any resource of the program, also one of another provider, may start the server before the rollout.
       if (finding.kind === "new-server") return { ...finding, kind: "awaited-server" };
-      return finding.kind === "fails" && mentionsFileOfOtherResource(finding)
+      return ["fails", "new-start"].includes(finding.kind) && mentionsFileOfOtherResource(finding)
         ? { ...finding, kind: "awaited" }
         : finding;
     },

@@ -170,5 +170,10 @@ def port_number(port: str) -> Optional[int]:
         return None
 
 
+def ports_of(configuration: Configuration) -> List[int]:
+    names = [one.name for one in configuration.services if one.type == "inet"]
+    return sorted({port for port in (port_number(name.rpartition(":")[2]) for name in names) if port})
+
+
 def has_ipv4(settings: Dict[str, str]) -> bool:
     return items(settings["inet_protocols"]) != ["ipv6"]

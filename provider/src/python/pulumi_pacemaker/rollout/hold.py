@@ -17,12 +17,19 @@ from typing import Iterator, List
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.base.log import log_exception
 from pulumi_pacemaker.base.owners import Process
-from pulumi_pacemaker.postfix.configuration import Configuration, port_number
+from pulumi_pacemaker.postfix.configuration import ports_of
 from pulumi_pacemaker.postfix.master import master_of
 from pulumi_pacemaker.postfix.reload import end_removed_services
 from pulumi_pacemaker.rollout import sessions
 from pulumi_pacemaker.rollout.changes import Replacements, mixes_in_sessions, needs_new_main, read_both
-from pulumi_pacemaker.rollout.daemons import await_rest, children_of, has_pending, have_started, is_starting, survives_reload
+from pulumi_pacemaker.rollout.daemons import (
+    await_rest,
+    children_of,
+    has_pending,
+    have_started,
+    is_starting,
+    survives_reload,
+)
 from pulumi_pacemaker.rollout.leases import Lease, wait_until, waits_for_lease
 
 ATTEMPTS = 5
@@ -79,11 +86,6 @@ def master_released(folder: str, master: Process, old: List[Process], leases: Li
     await_rest([master, *old], REST_SECONDS)
     yield
     main.release()
-
-
-def ports_of(configuration: Configuration) -> List[int]:
-    names = [one.name for one in configuration.services if one.type == "inet"]
-    return sorted({port for port in (port_number(name.rpartition(":")[2]) for name in names) if port})
 
 
 def let_replace() -> None:

@@ -3,20 +3,25 @@
 import contextlib
 import ctypes
 import os
+import pickle
 import re
+import select
 import signal
 import stat
 import subprocess
 import tempfile
-from typing import Dict, Iterator, Optional
+from typing import Callable, Dict, Iterator, List, Optional, TypeVar, cast
 
 from pulumi_pacemaker.base.opening import Refused, open_regular
 
 CLONE_NEWNS, CLONE_NEWPID, CLONE_NEWNET = 0x20000, 0x20000000, 0x40000000
+CLONE_NEWUTS, CLONE_NEWIPC = 0x4000000, 0x8000000
 MS_RDONLY, MS_REMOUNT, MS_BIND, MS_REC, MS_PRIVATE = 0x1, 0x20, 0x1000, 0x4000, 0x40000
 # In a container, a remount is refused if it drops one of these.
 KEPT_FLAGS = {"nosuid": 0x2, "nodev": 0x4, "noexec": 0x8}
 PR_SET_PDEATHSIG = 1
+
+Result = TypeVar("Result")
 
 
 def system_call(name: str, *arguments: object) -> None:
@@ -44,15 +49,58 @@ def fork_into_namespaces() -> int:
     return child
 
 
+def in_background(work: Callable[[], Result], has_namespaces: bool = False) -> Callable[[Optional[float]], Result]:
+    """Starts a process that ends with ours. The returned function waits for its result. Any failure is an OSError."""
+    reader, writer = os.pipe()
+    if os.fork() == 0:
+        try:
+            end_with_parent()
+            if has_namespaces and fork_into_namespaces():
+                os.wait()
+            else:
+                os.write(writer, pickle.dumps(work()))
+        except Exception as error:
+            os.write(writer, pickle.dumps(ChildProcessError(str(error))))
+        finally:
+            os._exit(0)
+    os.close(writer)
+
+    def result(seconds: Optional[float]) -> Result:
+        with os.fdopen(reader, "rb") as pipe:
+            if not select.select([pipe], [], [], seconds)[0]:
+                raise TimeoutError
+            answer = pipe.read()
+        outcome = pickle.loads(answer) if answer else ChildProcessError("a process of the trial was killed")
+        if isinstance(outcome, ChildProcessError):
+            raise outcome
+        return cast(Result, outcome)
+
+    return result
+
+
+def mounts() -> Dict[str, List[str]]:
+    """The options of the last mount at each path."""
+    with open("/proc/self/mountinfo", "rb") as file:
+        rows = [os.fsdecode(line).split(" ")[4:6] for line in file]
+    return {
+        re.sub(r"\\([0-7]{3})", lambda match: chr(int(match.group(1), 8)), escaped): options.split(",")
+        for escaped, options in rows
+    }
+
+
+def make_read_only(target: str, options: List[str]) -> None:
+    mount("none", target, MS_REMOUNT | MS_BIND | MS_RDONLY | sum(KEPT_FLAGS.get(option, 0) for option in options))
+
+
+def is_within(path: str, folder: str) -> bool:
+    return f"{path}/".startswith(folder.rstrip("/") + "/")
+
+
 def make_read_only_except(scratch: str) -> None:
     """Makes every mount read-only, and mounts an empty file system at `scratch`, which ends with the namespace."""
-    with open("/proc/self/mountinfo", "rb") as file:
-        mounts = [os.fsdecode(line).split(" ")[4:6] for line in file]
-    for escaped, options in mounts:
-        target = re.sub(r"\\([0-7]{3})", lambda match: chr(int(match.group(1), 8)), escaped)
-        kept = sum(KEPT_FLAGS.get(option, 0) for option in options.split(","))
+    for target, options in mounts().items():
         try:
-            mount("none", target, MS_REMOUNT | MS_BIND | MS_RDONLY | kept)
+            make_read_only(target, options)
         except OSError:
             # A mount that another one covers cannot be reached, by Postfix either.
             if target == "/":

@@ -1,6 +1,6 @@
 """The trial of a configuration before it replaces anything.
 
-Arguments: EXPECTATION FOLDER COPY_OF_FOLDER DECLARED_PATH...
+Arguments: UNITS EXPECTATION FOLDER COPY_OF_FOLDER DECLARED_PATH...
 """
 
 import contextlib
@@ -33,6 +33,7 @@ from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Address, Session
 from pulumi_pacemaker.trial import sandbox
 from pulumi_pacemaker.trial.dependencies import BYPASSES, dependencies_in
 from pulumi_pacemaker.trial.jail import judge_jails, services_in_empty_jail
+from pulumi_pacemaker.trial.start import begin_start_trial
 from pulumi_pacemaker.trial.throwaway import ThrowawayPostfix, is_fatal
 from pulumi_pacemaker.trial.transports import MAX_TABLE_BYTES, judge_transports, missing_transports
 from pulumi_pacemaker.trial.verdict import Expectation, judge_servers
@@ -190,7 +191,8 @@ def read_change(expectation: str, folder: str, copy: str, *paths: str) -> Change
 def main() -> None:
     sandbox.end_with_parent()
     os.umask(0o022)
-    change = read_change(*sys.argv[1:])
+    change = read_change(*sys.argv[2:])
+    await_start = begin_start_trial(sys.argv[1].split(), change.folder, change.root, change.paths, change.configuration)
     settings, expectation = change.configuration.settings, change.expectation
     scratch = tempfile.mkdtemp(prefix="trial-", dir=change.root)
     # The sandbox's mounts do not cover what is opened before it exists.
@@ -207,8 +209,11 @@ def main() -> None:
     if child != 0:
         supervise(child, findings)
         return
+    deadline = time.monotonic() + TRIAL_SECONDS - 1
     try:
         findings += run_trial(change, origin, old_root, scratch)
+        if not any(finding.kind == "fails" for finding in findings):
+            findings += await_start(max(0, deadline - time.monotonic()))
     except (subprocess.CalledProcessError, OSError) as error:
         findings.append(Finding("no-sandbox" if isinstance(error, PermissionError) else "incomplete", "", [str(error)]))
     print_findings(findings)

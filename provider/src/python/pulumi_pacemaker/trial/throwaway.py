@@ -56,6 +56,10 @@ def is_fatal(line: str) -> bool:
     return re.search(r"^\S+ (fatal|panic): ", line) is not None
 
 
+def without_time(record: str) -> str:
+    return re.sub(r"^<\d+>\w{3} [ \d]\d [\d:]{8} ", "", record).strip()
+
+
 class ThrowawayPostfix:
     def __init__(self, configuration: Configuration, folder: str, scratch: str) -> None:
         self.settings = configuration.settings
@@ -215,5 +219,5 @@ class ThrowawayPostfix:
     def read_log(self, seconds: float) -> None:
         while select.select([self.log_socket], [], [], seconds)[0]:
             record = self.log_socket.recv(65536).decode("utf-8", "replace")
-            self.log.append(re.sub(r"^<\d+>\w{3} [ \d]\d [\d:]{8} ", "", record).strip())
+            self.log.append(without_time(record))
             seconds = 0
