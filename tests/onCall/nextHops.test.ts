@@ -1,7 +1,6 @@
 /** What `explain` and an update say of the trials of the next hops. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClusterInspection } from "../../provider/src/diagnosis/inspectCluster";
 import { diagnoseNextHops, withPublishedTrials } from "../../provider/src/diagnosis/nextHops";
 import { parseCib } from "../../provider/src/model/cib";
 import { parsePlacement } from "../../provider/src/model/placement";
@@ -66,8 +65,7 @@ test("without root, the answers that the health check has published count", () =
     <resources><primitive id="check" class="ocf" provider="pulumi-pacemaker" type="check"><instance_attributes id="i">
     <nvpair id="n" name="service" value="mx"/></instance_attributes></primitive></resources><constraints/></configuration>
     <status>${stateOf("a", '[2,false,["b"]]')}${stateOf("b", "[0,true,[]]")}</status></cib>`;
-  const inspection = { cib: parseCib(xml), evidence: { placement: parsePlacement(xml) } } as ClusterInspection;
-  assert.deepEqual(findingsOf(withPublishedTrials(inspection, trialsOf())), [
+  assert.deepEqual(findingsOf(withPublishedTrials(parseCib(xml), parsePlacement(xml), trialsOf())), [
     "node-refused: a next hop refuses b, although it serves a",
   ]);
 });

@@ -1,5 +1,6 @@
 """Which next hops a node tries, how often, and what it makes of the replies. The client is a stub here."""
 
+import json
 import time
 from types import SimpleNamespace
 
@@ -141,6 +142,12 @@ def test_a_refusal_is_tried_sooner_until_it_has_lasted(node):
     assert pauses == sorted(pauses) and (pauses[0], pauses[-1]) == (30, 300)
 
 
+@pytest.mark.parametrize("reply", ["550 5.1.1 User unknown", "553 5.7.1 Sender address rejected"])
+def test_a_next_hop_that_objects_to_the_addresses_is_not_provoked(node, reply):
+    node.reply = lambda _: said(reply, "MAIL FROM")
+    assert pauses_within(node, 900, 0) == [15, 15, 300, 300]
+
+
 def test_a_refused_login_waits_ever_longer_however_often_it_is_asked_for(node):
     node.main, node.reply = {**LOGIN, "relay_domains": "in.test"}, lambda _: WRONG_PASSWORD
     assert pauses_within(node, 7200, 0) == [900, 1800, 3600]
@@ -161,6 +168,13 @@ def test_a_delivery_in_the_log_ends_it_once(node):
     text = "smtp[7]: A1: to=<a@b>, relay=198.51.100.1[198.51.100.1]:587, delay=1, dsn=2.0.0, status=sent (250 Ok)"
     node.log = [SimpleNamespace(time=0, text=text)]
     assert pauses_within(node, 600, 0) == [15]
+
+
+def test_the_record_of_another_release_is_replaced(node, tmp_path):
+    node.run()
+    file = pacing.folder_for(str(tmp_path)) / "record"
+    file.write_text(json.dumps([{"relayhost": []}, *json.loads(file.read_text())[1:]]))
+    assert [one.outcome for one in node.run(1, pacing.PAUSE_SECONDS)] == ["served"]
 
 
 def test_a_trial_that_was_killed_counts_as_a_refused_login(node):

@@ -12,6 +12,7 @@ import { findSmtpTargets, probeSmtp, stableNodesOf, type ClusterView, type SmtpP
 import { findPostfixStacks } from "../postfix/stacks";
 import type { ClusterSession } from "../session/clusterSession";
 import { observe, observeShared, type ClusterReader } from "../cluster/cibReader";
+import type { Observation } from "../cluster/observation";
 
 /** How long a server may take to listen after systemd has called it started. */
 const settleSeconds = 20;
@@ -103,10 +104,15 @@ export async function checkIntake(
   }
 }
 
+/** Reads the cluster for a warning that is not worth a long wait. */
+export function observeIfAnswering(session: ClusterReader): Promise<Observation | undefined> {
+  const reading = observeShared(session).catch(() => undefined);
+  return withTimeoutFallback(scaleLimit(session.connection, optionalQueryMs), reading, () => undefined);
+}
+
 /** Warns if a Postfix or one of its addresses runs on no node. Does nothing if the cluster does not answer. */
 export async function warnIfServedNowhere(session: ClusterReader, service: string): Promise<void> {
-  const reading = observeShared(session).catch(() => undefined);
-  const view = await withTimeoutFallback(scaleLimit(session.connection, optionalQueryMs), reading, () => undefined);
+  const view = await observeIfAnswering(session);
   const stack = view && findPostfixStacks(view.cib).find((one) => one.service.id === service);
   if (!view || !stack) return;
   const stopped = [stack.service, ...stack.addresses].find(

@@ -1,9 +1,11 @@
 /** Names in an update the nodes from which a next hop would not take mail, before the address moves to one of them. */
-import { observeShared } from "../cluster/cibReader";
-import { diagnoseNextHops } from "../diagnosis/nextHops";
+import { diagnoseNextHops, withPublishedTrials } from "../diagnosis/nextHops";
+import { healthCheckOf } from "../model/healthCheck";
+import { parsePlacement } from "../model/placement";
 import type { ClusterView } from "../remotePostfix/intake";
-import { tryNextHops } from "../remotePostfix/nextHops";
+import { tryNextHops, type StackTrials } from "../remotePostfix/nextHops";
 import type { ClusterSession } from "../session/clusterSession";
+import { observeIfAnswering } from "./intake";
 
 /**
  * Only warns: the repair may be at the next hop, and the mail waits for it. Does nothing if the cluster does not answer.
@@ -16,9 +18,20 @@ export async function warnOfRefusingHops(
   known?: ClusterView,
 ): Promise<void> {
   if (session.isShadow) return;
-  const view = known ?? (await observeShared(session).catch(() => undefined));
+  const view = known ?? (await observeIfAnswering(session));
   if (!view) return;
-  const trials = await tryNextHops(session, view, ({ service }) => ids.includes(service.id));
+  warn(session, await tryNextHops(session, view, ({ service }) => ids.includes(service.id)));
+}
+
+/** The same without a trial, from what the health check has published. It needs only the CIB. */
+export async function warnOfPublishedRefusals(session: ClusterSession, service: string): Promise<void> {
+  const observation = await observeIfAnswering(session);
+  if (!observation || !healthCheckOf(observation.cib, service)) return;
+  const byNode = new Map(observation.status.nodes.filter(({ online }) => online).map(({ name }) => [name, undefined]));
+  warn(session, [withPublishedTrials(observation.cib, parsePlacement(observation.fullXml), { service, byNode })]);
+}
+
+function warn({ reporter }: ClusterSession, trials: readonly StackTrials[]): void {
   for (const { code, subject, text } of trials.flatMap(diagnoseNextHops))
-    if (code !== "smtp-remark") session.reporter.warnOnce(subject, `${text}.`);
+    if (code !== "smtp-remark") reporter.warnOnce(subject, `${text}.`);
 }

@@ -1,11 +1,12 @@
 /** Diagnoses the next hops that would not take mail from a node. */
+import type { Cib } from "../model/cib";
 import { healthCheckOf } from "../model/healthCheck";
+import type { Placement } from "../model/placement";
 import { admissions, type HopTrial } from "../postfix/nextHops";
 import { describeAge } from "../postfix/queues";
 import type { StackTrials } from "../remotePostfix/nextHops";
 import { joinWithAnd } from "./causes/evidence";
 import type { Diagnostic } from "./diagnostic";
-import type { ClusterInspection } from "./inspectCluster";
 
 const admissionOf = ({ outcome }: HopTrial): number =>
   admissions.findLastIndex((one, rank) => rank === 0 || one === outcome);
@@ -46,13 +47,10 @@ export function diagnoseNextHops({ service, byNode }: StackTrials): Diagnostic[]
 }
 
 /** Fills in what the health check has published for each node that could not be asked. check/hops.py has the format. */
-export function withPublishedTrials(
-  { cib, evidence }: ClusterInspection,
-  { service, byNode }: StackTrials,
-): StackTrials {
+export function withPublishedTrials(cib: Cib, placement: Placement, { service, byNode }: StackTrials): StackTrials {
   const attribute = `${healthCheckOf(cib, service)?.id}_hops`;
   const published = (node: string): HopTrial[] => {
-    const text = evidence.placement.nodes.find(({ name }) => name === node)?.attributes.get(attribute)?.value ?? "";
+    const text = placement.nodes.find(({ name }) => name === node)?.attributes.get(attribute)?.value ?? "";
     return [...text.matchAll(/"([\w-]+)":\[([012]),(true|false)/g)].map(([, route, admission, isCertain]) => ({
       route: route!,
       outcome: admissions[Number(admission)]!,

@@ -17,7 +17,7 @@ export interface HopTrial {
    * - `untested`: the node could not ask it.
    */
   readonly outcome: "served" | "partly" | "refused" | "unreachable" | "untested";
-  /** Postfix's words for any outcome but `served`. */
+  /** Postfix's words. Empty if the recipient was accepted. */
   readonly reason: string;
   /** Whether this is a fault even if all nodes have it. Otherwise the addresses of the trial may be the cause. */
   readonly isCertain: boolean;

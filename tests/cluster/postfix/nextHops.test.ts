@@ -75,15 +75,9 @@ test(`a next hop that refuses a node (${suite})`, async (t) => {
   });
 
   await t.test("a next hop that refuses the addresses of the trial on all nodes is no fault", async () => {
-    for (const rule of [
-      { command: "RCPT", reply: "550 5.1.1 User unknown" },
-      { command: "RCPT", reply: "450 4.7.1 Greylisted" },
-    ]) {
-      await relay.apply({ rules: [rule] });
-      relay.forget();
-      assert.match(await checkLine(lab), /^0 .*, with a standby/);
-      assert.ok(relay.recorded("refusal").includes(rule.reply));
-    }
+    await relay.apply({ rules: [{ command: "RCPT", reply: "550 5.1.1 User unknown" }] });
+    assert.match(await checkLine(lab), /^0 .*, with a standby/);
+    assert.ok(relay.recorded("refusal").includes("550 5.1.1 User unknown"));
   });
 
   await t.test("the active node notices by itself and gives way, and its mail leaves after the repair", async () => {

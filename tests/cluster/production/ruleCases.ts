@@ -28,6 +28,7 @@ const cases: Readonly<Record<string, readonly [Metrics, ...alerts: string[]]>> =
   "a closed gate": [{ ...unfenced, ...agent("smtp_gate", "stopped"), ...attribute("smtp_check_gate", "served") }],
   "the last gated node": [{ ...gated, ...votes(1, 2) }, "MailNoStandby"],
   "a gated node without a standby": [{ ...gated, ...attribute("smtp_check_alerts", "no-standby") }, "MailNoStandby"],
+  "a refused node": [{ ...gated, ...attribute("smtp_check_alerts", "hop-refuses") }, "MailHopRefuses"],
 };
 
 export function ruleTestFile(rulesPath: string): string {

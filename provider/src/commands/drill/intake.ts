@@ -3,8 +3,10 @@ import { awaitIntake } from "../../await/intake";
 import type { ClusterReader } from "../../cluster/cibReader";
 import type { NodeClient } from "../../cluster/nodes/nodeSet";
 import { PacemakerError } from "../../common/errors";
+import { diagnoseNextHops } from "../../diagnosis/nextHops";
 import { describeSmtpFault, diagnoseUnfitStandby } from "../../diagnosis/smtp";
 import { findSmtpTargets, probeSmtp, probeStandbys, type ClusterView } from "../../remotePostfix/intake";
+import { tryNextHops } from "../../remotePostfix/nextHops";
 import type { DrillKind } from "./report";
 import type { DrillTarget } from "./target";
 import { observeAnySide } from "../../diagnosis/observeAnySide";
@@ -17,14 +19,19 @@ export async function assertNodesTakeMail(
   view: ClusterView,
 ): Promise<void> {
   const targets = findSmtpTargets(view).filter((target) => target.addressId === addressId);
-  const [active, standbys] = await Promise.all([
+  const [active, standbys, hops] = await Promise.all([
     probeSmtp(session, view, targets),
     probeStandbys(session, view, targets),
+    tryNextHops(session, view, ({ addresses }) => addresses.some((one) => one.id === addressId)),
   ]);
-  const unfit = standbys.flatMap(diagnoseUnfitStandby).map(({ text }) => text);
+  const refusals = hops.flatMap(diagnoseNextHops).filter(({ code }) => code === "node-refused");
+  const unfit = standbys.flatMap(
+    (probe) =>
+      (diagnoseUnfitStandby(probe)[0] ?? refusals.find(({ nodes }) => nodes?.includes(probe.node)))?.text ?? [],
+  );
   const reasons = [
     ...active.flatMap((probe) => describeSmtpFault(probe) ?? []),
-    ...(unfit.length === standbys.length ? unfit : []),
+    ...(unfit.length === standbys.length ? new Set(unfit) : []),
   ];
   if (reasons.length > 0)
     throw new PacemakerError(

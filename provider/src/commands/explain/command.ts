@@ -200,7 +200,9 @@ async function collectExplanation(
     ...diagnoseNetwork(inspection, network),
     ...unconnected.map(diagnoseFailedConnection),
     ...diagnoseDeliveries(inspection, queues, deliveries),
-    ...hops.flatMap((trials) => diagnoseNextHops(withPublishedTrials(inspection, trials))),
+    ...hops.flatMap((trials) =>
+      diagnoseNextHops(withPublishedTrials(inspection.cib, inspection.evidence.placement, trials)),
+    ),
     ...refusedUnits,
     ...outdated,
     ...differing.flatMap((one) => diagnoseDifferingNodes(session, one, outdatedNodes)),

@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import re
 import subprocess
 import syslog
@@ -15,13 +16,14 @@ from pulumi_pacemaker.decision.hops import Admission, Answer, Answers, callers, 
 from pulumi_pacemaker.delivery.hops import hop_in
 from pulumi_pacemaker.pacemaker import background, cluster, companions, ties
 from pulumi_pacemaker.pacemaker.ocf import state_folder
+from pulumi_pacemaker.postfix import queued
 from pulumi_pacemaker.postfix.instance import folder_of, setting
 
 # The pause between two looks at whether a trial is due, and the same while another node waits for one.
 LOOK_SECONDS = 15
 CALLED_SECONDS = 4
-# While Postfix defers mail, a result is at most this old.
-DEFERRING_SECONDS = 60
+# While Postfix defers or returns mail, a result is at most this old.
+TROUBLED_SECONDS = 45
 # `routingAgents` in postfix/drainHandicaps.ts is the same.
 ROUTING_AGENTS = re.compile(r":(IPsrcaddr|Route|iface-.*|awseip)$")
 
@@ -52,24 +54,30 @@ def lacks_route(status: cluster.Status, facts: Facts) -> bool:
     )
 
 
+def has_trouble(queue: str, is_refused: bool) -> bool:
+    """Postfix pauses ever longer between its attempts, so on a refused node any deferred message counts."""
+    lately = time.time() - 2 * TROUBLED_SECONDS
+    with contextlib.suppress(OSError):
+        # A message that is returned has a file in this folder for a moment.
+        if os.path.getmtime(os.path.join(queue, "bounce")) > lately:
+            return True
+    return any(is_refused or one.entered > lately for one in queued.messages(queue, "deferred"))
+
+
 def review(check: str, status: cluster.Status, facts: Facts, folder: str, cache: Cache) -> Answers:
     # A move waits for the first monitor, so these modules are loaded only here.
     from pulumi_pacemaker.delivery import retries
     from pulumi_pacemaker.nexthop import pacing, trial
-    from pulumi_pacemaker.postfix import queued, refusals
+    from pulumi_pacemaker.postfix import refusals
 
     if not facts.settings.tests_intake or not pacing.can_try() or lacks_route(status, facts):
         refusals.keep_refused(folder, [])
         return {}
     node, earlier, others = facts.own.name, facts.own.hops, facts.hops_of_peers()
     queue, is_fresh = setting(folder, "queue_directory", cache), is_called(node, earlier, others)
-    # Postfix pauses ever longer between its attempts, so on a refused node any deferred message counts.
-    is_deferring = any(
-        one.entered > time.time() - DEFERRING_SECONDS or refused_routes(earlier, others)
-        for one in queued.messages(queue, "deferred")
-    )
+    is_troubled, began = has_trouble(queue, bool(refused_routes(earlier, others))), time.monotonic()
     floating = list(companions.addresses_of(status.cib, facts.settings.service).values())
-    seconds = 0 if is_fresh else DEFERRING_SECONDS if is_deferring else pacing.PAUSE_SECONDS
+    seconds = 0 if is_fresh else TROUBLED_SECONDS if is_troubled else pacing.PAUSE_SECONDS
     admissions: Dict[str, int] = {trial.SERVED: Admission.FULL, trial.PARTLY: Admission.PARTIAL}
     answers: Answers = {}
     results = pacing.try_next_hops(folder, floating, seconds)
@@ -78,10 +86,12 @@ def review(check: str, status: cluster.Status, facts: Facts, folder: str, cache:
         if result.outcome == trial.UNTESTED:
             continue
         answered = before.after if before and before.admission == admission else ()
-        after = tuple(one for one in callers(node, result.name, admission, others) if is_fresh or one in answered)
+        # A refused login stands, because it must not be repeated.
+        is_answer = result.at >= began or result.held_until > began
+        after = tuple(one for one in callers(node, result.name, admission, others) if is_answer or one in answered)
         answers[result.name] = Answer(admission, result.is_certain, after)
         if admission != (before.admission if before else Admission.FULL):
-            words = f"does not serve this node: {result.reason}" if result.reason else "serves this node again"
+            words = "serves this node" if admission == Admission.FULL else f"does not serve this node: {result.reason}"
             syslog.syslog(syslog.LOG_WARNING, ascii(f"the next hop {result.next_hop} {words}")[1:-1])
     refused = refused_routes(answers, others)
     servers = [hop_in(one.reason) for one in results if one.name in refused and one.outcome != trial.UNREACHABLE]

@@ -39,6 +39,8 @@ from pulumi_pacemaker.postfix.maillog import read_log
 # The pause between two trials. After a refusal, it begins with the shorter one, and grows with the refusal's age.
 PAUSE_SECONDS = 300
 SHORT_PAUSE_SECONDS = 30
+# A next hop may block a client that it rejects often. After this many objections in a row, nothing shortens the pause.
+MOST_OBJECTIONS = 3
 # A refused login is not repeated for this long. The wait doubles, because a provider counts failures over hours.
 FIRST_HOLD_SECONDS = 900
 LONGEST_HOLD_SECONDS = 4 * 3600
@@ -60,10 +62,13 @@ class Result(NamedTuple):
     # When the next hop has last served the route as it is now, or else when that was first tried.
     since: float
     has_served: bool
+    objections: int
     # A digest of all that the client was given.
     stamp: str
 
     def is_due(self, now: float, most_seconds: float) -> bool:
+        if self.objections >= MOST_OBJECTIONS:
+            return now >= self.at + PAUSE_SECONDS
         is_refused = self.outcome not in (SERVED, UNTESTED)
         pause = max(SHORT_PAUSE_SECONDS, (self.at - self.since - PAUSE_SECONDS) / 2) if is_refused else PAUSE_SECONDS
         return now >= self.at + min(pause, most_seconds, PAUSE_SECONDS)
@@ -108,10 +113,12 @@ class Record:
         # The tables that the routes depend on, and the state of all files at the last look.
         self.files: List[str] = []
         self.stamp = ""
-        with contextlib.suppress(OSError, ValueError, TypeError):
-            results, holds, self.files, self.stamp = json.loads(self.file.read_text())
-            self.results = {name: Result(*one) for name, one in results.items()}
+        # Another release may have written other fields. Without the stamp, all routes are tried anew.
+        with contextlib.suppress(OSError, ValueError, TypeError, LookupError):
+            results, holds, files, stamp = json.loads(self.file.read_text())
             self.holds = {name: Hold(one[0], one[1], Trial(*one[2]), one[3]) for name, one in holds.items()}
+            self.results = {name: Result(*one) for name, one in results.items()}
+            self.files, self.stamp = files, stamp
 
     def present_stamp(self) -> str:
         return digest([stamp_of_configuration(self.folder), stamp_of(*self.files)])
@@ -196,11 +203,13 @@ class Round:
         earlier, now, is_served = self.earlier(route), time.monotonic(), trial.outcome == SERVED
         has_served = is_served or (earlier is not None and earlier.has_served)
         # A next hop that has taken these addresses before does not refuse them for their own sake.
-        is_certain = trial.is_certain or (has_served and bool(LASTING_REFUSAL.search(trial.reason)))
+        if has_served and not is_served and LASTING_REFUSAL.search(trial.reason):
+            trial = trial._replace(is_certain=True)
+        objections = 1 + (earlier.objections if earlier else 0) if trial.is_objection() else 0
         since = earlier.since if earlier and not is_served else now
-        found = trial.outcome, trial.reason, is_certain, held_until
+        found = trial.outcome, trial.reason, trial.is_certain, held_until
         self.record.results[route.name] = Result(
-            route.name, route.next_hop, *found, now, since, has_served, self.stamp_of(route)
+            route.name, route.next_hop, *found, now, since, has_served, objections, self.stamp_of(route)
         )
 
 

@@ -36,6 +36,10 @@ class Trial(NamedTuple):
     # Whether the next hop has refused a login, or may have.
     has_failed_login: bool = False
 
+    def is_objection(self) -> bool:
+        """Whether the next hop has rejected the envelope, and may do so however well it serves real mail."""
+        return not self.is_certain and ENVELOPE_REPLY.search(self.reason) is not None
+
 
 def own_addresses() -> Set[str]:
     """A bind does not tell, because ip_nonlocal_bind may be on."""
@@ -97,7 +101,7 @@ def judge_envelope(reason: str, code: str, text: str) -> Trial:
     """A next hop that objects to the probe's own addresses, or greylists them, has let this node in."""
     is_permanent = code.startswith("5")
     if not is_about_node(reason) if is_permanent else re.search(r"(?i)gr[ae]ylist|^4\.[12]\.", text):
-        return Trial(SERVED)
+        return Trial(SERVED, reason)
     words = re.sub(r"<[^>]*>", "", f"{code} {text}")
     is_certain = code == "421" or NAMES_CLIENT.search(words) or (is_permanent and not NAMES_ADDRESS.search(words))
     return Trial(REFUSED, reason, bool(is_certain))

@@ -1,5 +1,6 @@
 /** The optional members of the SystemdResource type that exist only for Postfix. */
 import { takeEarlierIntake, warnIfServedNowhere } from "../../../await/intake";
+import { warnOfPublishedRefusals, warnOfRefusingHops } from "../../../await/nextHops";
 import type { ResourceType } from "../../../lifecycle/resourceType";
 import { hasPostfixOfUnit } from "../../../postfix/stacks";
 import type { Inputs, UnitState } from "../schema";
@@ -20,7 +21,12 @@ export const postfixHooks: Pick<
   },
 
   async previewWarnings({ session, state, mayQueryNodes }) {
-    if (postfixInstanceOfResource(state) !== undefined) await warnIfServedNowhere(session, state.resourceId);
+    const { resourceId } = state;
+    if (postfixInstanceOfResource(state) !== undefined)
+      await Promise.all([
+        warnIfServedNowhere(session, resourceId),
+        mayQueryNodes ? warnOfRefusingHops(session, [resourceId]) : warnOfPublishedRefusals(session, resourceId),
+      ]);
     await previewStrandedMail(session, state, mayQueryNodes);
     if (mayQueryNodes) await warnOfPostfixSetup(session, state);
   },
