@@ -46,6 +46,7 @@ import { compareTablesCommand } from "../../postfix/maps";
 import { redirectParameters } from "../../postfix/tableRedirects";
 import { recordPartlyKnownFiles } from "./plannedPostfix";
 import { reportingLeftovers } from "./leftovers";
+import { warnOfRefusingHops } from "../../await/nextHops";
 import { postfixChecks } from "./postfixChecks";
 import { findPostfixLeftovers } from "./postfixLeftovers";
 import { warnOfMissingPackages } from "./postfixNeeds";
@@ -154,6 +155,7 @@ export const postfixConfiguration: ResourceType = define<PostfixConfigurationOut
   async apply(request) {
     if (request.inputs.service !== undefined) await lookForServingRelay(request.session, request.inputs);
     const applied = await lifecycle.apply(request);
+    if (request.inputs.service !== undefined) await warnOfRefusingHops(request.session, [request.inputs.service]);
     if (!request.previous || !isCertificateOnly()) return applied;
     // The next update still has this work to do.
     const { drift, addedSettings } = request.previous as Inputs & FilesOutputs;
