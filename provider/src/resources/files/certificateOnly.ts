@@ -7,7 +7,7 @@ import { planFiles } from "../../plan/files";
 import { postfixFilePaths } from "../../postfix/desiredFiles";
 import { editMainCf, parseMainCf } from "../../postfix/mainCf";
 import { withoutTemporarySettings } from "../../postfix/temporarySettings";
-import type { DeclaredFiles } from "./lifecycle";
+import type { DeclaredFiles } from "./rolloutPlan";
 
 const contentInputs = ["main", "master", "maps", "files"];
 
