@@ -201,7 +201,7 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
   strandedMail?: pulumi.Input<"leave" | undefined>;
   /**
    * When Postfix's parameters, services and tables are compared between the nodes. By default, a difference refuses the
-   * takeover of a running relay, and is a warning in the preview of a create, in `explain --check` and in `lint`. True:
+   * create, unless the cluster has that Postfix already, and is a warning in `explain --check` and in `lint`. True:
    * every preview and refresh warns too. False: all differences are accepted.
    */
   verifySync?: pulumi.Input<boolean | undefined>;
