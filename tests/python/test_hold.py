@@ -35,7 +35,7 @@ def master_in(folder, kind):
 
 @pytest.fixture(autouse=True)
 def one_attempt(monkeypatch):
-    monkeypatch.setattr(hold, "ATTEMPTS", 1)
+    monkeypatch.setattr(hold, "ATTEMPT_SECONDS", 0)
 
 
 def test_a_master_at_rest_is_held(tmp_path):

@@ -21,7 +21,7 @@ export async function keepCopies(reporter: Reporter, resource: string, nodes: re
   const copyOn = async ({ at, paths }: ForeignFiles): Promise<void> => {
     const copies = Object.entries(await copyFiles(at.target, at.node, { paths, copyFolder }));
     for (const [path, copy] of copies)
-      reporter.warn(
+      reporter.note(
         resource,
         `${path} on ${at.node} has content that this package did not write. A copy is in ${copy}.`,
       );

@@ -32,7 +32,8 @@ from pulumi_pacemaker.rollout.daemons import (
 )
 from pulumi_pacemaker.rollout.leases import Lease, wait_until, waits_for_lease
 
-ATTEMPTS = 5
+# On a busy node, a daemon is often starting, so the hold is tried again for this long.
+ATTEMPT_SECONDS = 15
 # The master first waits for up to 2 s if main.cf has just been edited.
 MASTER_SECONDS = 3
 # These limits are not scaled, because the health check allows a greeting as little as 1 s.
@@ -60,7 +61,8 @@ def begin_reload(master: Process, lease: Lease, path: str) -> str:
 def hold_master(folder: str, master: Process) -> Lease:
     """Stops the master in a reload, before it reads master.cf. It starts no daemon until the lease is released."""
     path = f"{folder}/master.cf"
-    for _ in range(ATTEMPTS):
+    deadline = time.monotonic() + ATTEMPT_SECONDS
+    while True:
         wait_until(lambda: have_started(master), 1)
         lease = Lease(path)
         if not lease.is_supported:
@@ -70,8 +72,9 @@ def hold_master(folder: str, master: Process) -> Lease:
         if not cause:
             return lease
         lease.release()
+        if time.monotonic() >= deadline:
+            raise NotAtRestError(cause)
         time.sleep(START_SECONDS)
-    raise NotAtRestError(cause)
 
 
 @contextlib.contextmanager
