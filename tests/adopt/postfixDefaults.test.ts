@@ -34,24 +34,35 @@ describe("the defaults of an adopted Postfix", () => {
     ]);
     assert.match(
       listing,
-      /^- smtpd_forbid_unauth_pipelining: The server behaves as with "no". Postfix 3.10 would use "yes"/m,
+      /^- smtpd_forbid_unauth_pipelining: The server behaves as with "no". That is not kept, because the default of Postfix 3.10, "yes", defends against SMTP smuggling. Declare it once /m,
     );
-    assert.ok(!("smtpd_forbid_unauth_pipelining" in input.main));
+    for (const name of ["smtpd_forbid_unauth_pipelining", "smtpd_forbidden_commands"])
+      assert.ok(!(name in input.main), name);
     assert.deepEqual(subjects("missing"), []);
   });
 
-  test("are kept between Debian 12 and 13, in both directions, unless the server sets the parameter", async () => {
+  test("that are security fixes are those of Debian 13 on every node, unless the server sets the parameter", async () => {
     const valuesOf = async (spec: ServerSpec) => {
       const { input, subjects } = await adoptFake(spec);
       return subjects("default").map((name) => [name, input.main[name]]);
     };
     assert.deepEqual(await valuesOf({ defaults: postfix37 }), [
-      ["smtpd_forbid_bare_newline", "no"],
-      ["smtpd_forbid_unauth_pipelining", "no"],
+      ["smtpd_forbid_bare_newline", "normalize"],
+      ["smtpd_forbid_unauth_pipelining", "yes"],
     ]);
+    const { input, listing } = await adoptFake({ defaults: postfix37, main: "smtpd_forbid_unauth_pipelining = no" });
+    assert.equal(input.main.smtpd_forbid_unauth_pipelining, "no");
+    assert.match(listing, /^- smtpd_forbid_bare_newline: It is set to "normalize", .* SMTP smuggling\. .*"no"/m);
     assert.deepEqual(await valuesOf({ defaults: postfix310, main: "smtpd_forbid_bare_newline = reject" }), [
       ["smtpd_forbid_unauth_pipelining", "yes"],
     ]);
+  });
+
+  test("do not include a value that the first fix of SMTP smuggling cannot read", async () => {
+    const defaults = postfix37.replace(/^smtpd_forbid_bare_newline_reject_code.*/m, "");
+    const { input, subjects } = await adoptFake({ defaults });
+    assert.ok(subjects("default").includes("smtpd_forbid_bare_newline"));
+    assert.ok(!("smtpd_forbid_bare_newline" in input.main));
   });
 
   test("of a feature count only where it is on, also in a single service", async () => {

@@ -257,7 +257,8 @@ describe("the defaults of different versions", () => {
 
   test("are a difference between the nodes that do not set the parameter", () => {
     assert.deepEqual(found(version("3.7.11", older), version("3.10.5", newer), version("3.10.5", newer, older)), [
-      `main.cf, ${pipelining}: "no" by default in Postfix 3.7.11 on node-01; "yes" by default in Postfix 3.10.5 on node-02`,
+      `main.cf, ${pipelining}: "no" by default in Postfix 3.7.11 on node-01; "yes" by default in Postfix 3.10.5 on node-02. ` +
+        `Set it to "yes" on every node, which defends against SMTP smuggling`,
     ]);
   });
 

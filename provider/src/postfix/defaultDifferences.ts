@@ -1,7 +1,14 @@
 /** Compares the parameters that main.cf does not set, on nodes whose Postfix has different defaults for them. */
+import { compareVersions } from "./expansion";
 import { parseServiceOverrides } from "./masterCf";
 import type { PostfixSetup } from "./sync";
-import { affectsMail, behaviourWithoutParameters, haveSameWords, isCipherParameter } from "./versionDefaults";
+import {
+  affectsMail,
+  behaviourWithoutParameters,
+  haveSameWords,
+  isCipherParameter,
+  securityDefaults,
+} from "./versionDefaults";
 
 /** Returns the expanded value of a parameter. If the node's Postfix lacks it, that is the value that it behaves like. */
 export const effectiveValueOf = ({ effective, version }: PostfixSetup, name: string): string | undefined =>
@@ -46,4 +53,14 @@ export function findDifferingDefaults(setups: readonly PostfixSetup[]): string[]
 export function describeDefault(name: string, setup: PostfixSetup): string {
   const value = setup.computedDefaults[name] ?? effectiveValueOf(setup, name) ?? "";
   return `"${value}" ${name in setup.effective ? "by default" : "without the parameter"} in Postfix ${setup.version}`;
+}
+
+/** If the newest Postfix has its default for security, says so. Taking the older value would end the difference too. */
+export function adviseOnDefault(name: string, setups: readonly PostfixSetup[]): string | undefined {
+  const threat = securityDefaults.get(name);
+  const unset = setups.filter(({ main }) => !(name in main));
+  const [newest] = unset.sort((a, b) => compareVersions(b.version, a.version));
+  return (
+    threat && newest && `Set it to "${effectiveValueOf(newest, name)}" on every node, which defends against ${threat}`
+  );
 }

@@ -1,7 +1,7 @@
 /** Compares the Postfix of the nodes. Previews, the refusal of a first update, `lint` and `explain` all use this. */
 import { printableName } from "../common/toolOutput";
 import { isParameterOfReleases, isServiceOfReleases } from "./debianReleases";
-import { describeDefault, findDifferingDefaults, isSameDefault } from "./defaultDifferences";
+import { adviseOnDefault, describeDefault, findDifferingDefaults, isSameDefault } from "./defaultDifferences";
 import { findDifferingParameters } from "./mainCf";
 import { isOwnFile } from "./ownFiles";
 import { isSameFile, isSameParameter, isSameService } from "./sameValue";
@@ -35,6 +35,8 @@ interface Aspect {
   readonly heading?: string;
   /** The end of its line, for something outside of Postfix. */
   readonly advice?: string;
+  /** The end of its line, if one of the values is the better one. */
+  readonly hint?: string | undefined;
   /** Whether a node takes part. By default all do. */
   readonly concerns?: (setup: PostfixSetup) => boolean;
   readonly isSame: (a: PostfixSetup, b: PostfixSetup) => boolean;
@@ -56,7 +58,7 @@ export function findSetupDifferences(setups: Setups, options: ComparisonOptions 
   const { reference = sorted[0] } = options;
   const nodes = [...sorted.filter((node) => node === reference), ...sorted.filter((node) => node !== reference)];
   return listAspects(setups, options.perNode).flatMap((aspect) => {
-    const { subject, heading = subject, advice, concerns, isSame, describe } = aspect;
+    const { subject, heading = subject, advice, hint, concerns, isSame, describe } = aspect;
     const groups: { readonly setup: PostfixSetup; readonly nodes: string[] }[] = [];
     for (const node of nodes) {
       const setup = setups.get(node)!;
@@ -72,7 +74,8 @@ export function findSetupDifferences(setups: Setups, options: ComparisonOptions 
     );
     const others = groups.slice(1).flatMap((one) => one.nodes);
     const isReferenceIn = groups[0]!.nodes.includes(reference!);
-    const found = { subject, nodes: isReferenceIn ? others.sort() : [], text: `${heading}: ${values.join("; ")}` };
+    const text = `${heading}: ${values.join("; ")}${hint === undefined ? "" : `. ${hint}`}`;
+    const found = { subject, nodes: isReferenceIn ? others.sort() : [], text };
     return [advice === undefined ? found : { ...found, text: `${found.text}. ${advice}`, isOutside: true as const }];
   });
 }
@@ -97,6 +100,7 @@ function listAspects(setups: Setups, perNode: PerNodeValues | undefined): Aspect
   const defaults = findDifferingDefaults(all).map((name): Aspect => ({
     subject: name,
     heading: `main.cf, ${name}`,
+    hint: adviseOnDefault(name, all),
     concerns: (setup) => !(name in setup.main),
     isSame: (a, b) => isSameDefault(name, a, b),
     describe: (setup) => describeDefault(name, setup),

@@ -21,6 +21,18 @@ export const isCipherParameter = (name: string): boolean =>
     name,
   );
 
+const smuggling = "SMTP smuggling";
+
+/** The parameters whose default a later Postfix has changed for security, with what the new default defends against. */
+export const securityDefaults: ReadonlyMap<string, string> = new Map([
+  ["cleanup_replace_stray_cr_lf", smuggling],
+  ["smtp_tls_dane_insecure_mx_policy", "a downgrade of TLS"],
+  ["smtpd_forbid_bare_newline", smuggling],
+  ["smtpd_forbid_unauth_pipelining", smuggling],
+  ["smtpd_forbidden_commands", "clients of other protocols"],
+  ["smtpd_sasl_mechanism_filter", "logins by the mechanism EXTERNAL"],
+]);
+
 const tlsSwitches = (program: string): string[] =>
   ["tls_security_level", "use_tls", "enforce_tls", "tls_wrappermode", "tls_policy_maps"].map(
     (name) => `${program}_${name}`,

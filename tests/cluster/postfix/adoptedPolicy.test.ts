@@ -83,12 +83,22 @@ test("an adopted Postfix answers as the server", needsRoot, async (t) => {
   for (let draw = 1; draw <= draws; draw++)
     await t.test(`policy ${draw} of seed ${seed}, from Debian 12`, async () => {
       const { main, service } = drawPolicy(new Random(seed, draw));
-      const expected = await repliesOf(server, write({ "main.cf": main, "master.cf": services + service }), dialogues);
+      // The module has the defences of the newer Postfix, unless the server sets these parameters itself.
+      const defences = Object.entries({ smtpd_forbid_bare_newline: "normalize", smtpd_forbid_unauth_pipelining: "yes" })
+        .filter(([name]) => !parseMainCf(main).has(name))
+        .map(([name, value]) => `${name} = ${value}\n`);
+      const defended = main + defences.join("");
+      const expected = await repliesOf(
+        server,
+        write({ "main.cf": defended, "master.cf": services + service }),
+        dialogues,
+      );
       for (const [greeting] of expected) assert.match(greeting!, /^220 /, main + service);
       for (const replies of expected.slice(0, -2)) outcomes.add(replies[3]![0]!);
+      await server.sh(write({ "main.cf": main }));
       const adopted = await adopt(server);
       const actual = await repliesOfNode(adopted, dialogues);
-      // The list names no difference that these dialogues could meet.
+      // The list names no other difference that these dialogues could meet.
       for (const [at, dialogue] of dialogues.entries())
         assert.deepEqual({ main, ...dialogue, replies: actual[at] }, { main, ...dialogue, replies: expected[at] });
       assert.deepEqual(adopted.subjects("missing"), [], adopted.listing);

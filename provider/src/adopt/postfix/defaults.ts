@@ -1,11 +1,12 @@
 /** Finds the parameters that the server does not set, and that would have other values in the Postfix of a node. */
-import { expandParameter } from "../../postfix/expansion";
+import { compareVersions, expandParameter } from "../../postfix/expansion";
 import { parseServiceOverrides } from "../../postfix/masterCf";
 import {
   affectsMail,
   behaviourWithoutParameters,
   haveSameWords,
   isCipherParameter,
+  securityDefaults,
 } from "../../postfix/versionDefaults";
 import { readNodeReleases, type NodeRelease } from "./nodeReleases";
 import { note, type Note } from "./note";
@@ -28,7 +29,7 @@ export function listSituations({ main, master, defaults }: Configuration): Value
 export const defaultsOnNode = (server: Values, { version, defaults }: NodeRelease): Values =>
   new Map([...server, ...behaviourWithoutParameters(version), ...defaults]);
 
-/** Returns the defaults of the server that the program must declare, and a note for each difference. */
+/** Returns the defaults that the program must declare, and a note for each difference. */
 export function compareDefaults(server: Configuration): { kept: Values; notes: Note[] } {
   const releases = readNodeReleases();
   const own = new Map([...behaviourWithoutParameters(server.defaults.get("mail_version") ?? ""), ...server.defaults]);
@@ -54,6 +55,12 @@ export function compareDefaults(server: Configuration): { kept: Values; notes: N
       ciphers.push(name);
       continue;
     }
+    const fix = adoptSecurityDefault(name, value, server, releases);
+    if (fix) {
+      if (fix.declared !== undefined) kept.set(name, fix.declared);
+      notes.push(note("default", name, fix.text));
+      continue;
+    }
     const others = differing.map(({ version, defaults }) => describeOnNode(name, version, defaults, server)).join(" ");
     // A rollout refuses a parameter that its node does not know, and the server may become a node.
     const isKnown = (one: string): boolean =>
@@ -68,6 +75,36 @@ export function compareDefaults(server: Configuration): { kept: Values; notes: N
   const risk = "The module keeps none of them, so a peer that has only outdated protocols or ciphers may fail.";
   if (ciphers.length > 0) notes.push(note("default", "TLS", `The defaults of ${ciphers.join(", ")} differ. ${risk}`));
   return { kept, notes };
+}
+
+/**
+ * Decides on a parameter whose default in the newest Postfix is a security fix that the server lacks. The program declares
+ * that default if the releases disagree, so that every node has the defence and all behave alike.
+ *
+ * @param value the server's default
+ */
+function adoptSecurityDefault(
+  name: string,
+  value: string,
+  server: Configuration,
+  releases: readonly NodeRelease[],
+): { declared?: string; text: string } | undefined {
+  const { version, defaults } = releases.at(-1)!;
+  const [threat, safer] = [securityDefaults.get(name), defaults.get(name)];
+  const isOlder = compareVersions(server.defaults.get("mail_version") ?? "", version) < 0;
+  if (threat === undefined || safer === undefined || safer === value || !isOlder) return undefined;
+  const isOnEveryNode = releases.every((release) => release.defaults.get(name) === safer);
+  // The server may become a node. The value "normalize" came with the parameter for the reply code.
+  const canRead = server.defaults.has(name === "smtpd_forbid_bare_newline" ? `${name}_reject_code` : name);
+  if (!isOnEveryNode && canRead)
+    return {
+      declared: safer,
+      text: `It is set to "${safer}", the default of Postfix ${version}, which defends against ${threat}. The server's default is "${value}".`,
+    };
+  const advice = isOnEveryNode ? "" : " Declare it once every node has a Postfix that knows this value.";
+  return {
+    text: `The server behaves as with "${value}". That is not kept, because the default of Postfix ${version}, "${safer}", defends against ${threat}.${advice}`,
+  };
 }
 
 /** Every Postfix can expand these, although they are not recorded. */
