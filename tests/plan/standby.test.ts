@@ -178,6 +178,67 @@ describe("switching between cold and hot standby", () => {
     assert.match(refusal(cib(three), hot, cold), /pcs resource group remove g m/);
   });
 
+  const other = `<primitive id="x" class="ocf" provider="pacemaker" type="Dummy"/>`;
+  const tag = (...ids: string[]) =>
+    `<tags><tag id="t">${ids.map((id) => `<obj_ref id="${id}"/>`).join("")}</tag></tags>`;
+  const coldWith = (constraints: string, tags = "") => parseCib(cibWith(group + other, { constraints, tags }));
+  const hotWith = (constraints: string, tags = "") =>
+    parseCib(cibWith(ip() + clone() + other, { constraints: colocation() + order() + constraints, tags }));
+  const portable = (id: string) => [
+    `<rsc_location id="c" rsc="${id}" node="n3" score="-INFINITY"/>`,
+    `<rsc_colocation id="c" rsc="x" with-rsc="${id}" score="INFINITY"/>`,
+    `<rsc_colocation id="c" rsc="${id}" with-rsc="x" score="-INFINITY"/>`,
+    `<rsc_order id="c" first="${id}" then="x"/>`,
+    `<rsc_ticket id="c" rsc="${id}" ticket="site"/>`,
+  ];
+
+  for (const [mode, given, declared, previous, from, to, removal] of [
+    ["hot", coldWith, hot, cold, "g", "ip", "resource ungroup g"],
+    ["cold", hotWith, cold, hot, "s-clone", "s", "resource unclone s"],
+  ] as const) {
+    test(`to ${mode} carries an operator's constraints from ${from} over to ${to}`, () => {
+      for (const [index, constraint] of portable(from).entries()) {
+        const commands = plan(given(constraint), declared, previous);
+        const carried = commands.findIndex((one) => one.endsWith(portable(to)[index]!));
+        assert.ok(carried >= 0 && carried < commands.indexOf(removal), commands.join("\n"));
+      }
+    });
+
+    test(`to ${mode} keeps a tag of ${from}, and the constraints on that tag`, () => {
+      const commands = plan(given(portable("t")[0]!, tag(from)), declared, previous).filter((one) => /\bt\b/.test(one));
+      assert.equal(commands.length, 2, commands.join("\n"));
+      assert.match(commands[0]!, new RegExp(`<tag id="t"><obj_ref id="${to}"/>`));
+      assert.ok(commands[1]!.endsWith(`//tags/tag[@id="t"]/obj_ref[@id="${from}"]`));
+    });
+
+    test(`to ${mode} is refused for what cannot be carried over from ${from}`, () => {
+      const role = `<acls><acl_role id="r"><acl_permission id="p" kind="deny" reference="${from}"/></acl_role></acls>`;
+      const ban = `<rsc_location id="cli-ban-${from}-on-n1" rsc="${from}" node="n1" score="-INFINITY"/>`;
+      const cases = [
+        [given("", role), /the ACL role r/],
+        [given(ban), new RegExp(`"pcs resource clear ${from}"`)],
+        [given(`<rsc_order id="c" first="ip" then="${from}" kind="Optional"/>`), /constraint c .*names ip too/],
+      ] as const;
+      for (const [found, words] of cases) assert.match(refusal(found, declared, previous), words);
+    });
+  }
+
+  test("to hot is refused for a constraint that the service would no longer obey", () => {
+    const needsOther = (id: string) => `<rsc_order id="c" first="x" then="${id}"/>`;
+    const cases = [
+      coldWith(needsOther("g")),
+      coldWith(needsOther("t"), tag("g")),
+      coldWith(`<rsc_colocation id="c" rsc="g" with-rsc="x" score="INFINITY"/>`),
+      coldWith(`<rsc_order id="c" first="g" first-action="stop" then="x"/>`),
+      coldWith(`<rsc_location id="c" rsc="g" node="n3" score="-INFINITY" resource-discovery="never"/>`),
+      coldWith(
+        `<rsc_order id="c"><resource_set id="o"><resource_ref id="x"/><resource_ref id="g"/></resource_set></rsc_order>`,
+      ),
+    ];
+    for (const found of cases)
+      assert.match(refusal(found, hot, cold), /^- the constraint c .* name ip or s in place of [gt], or delete it/m);
+  });
+
   test("to cold moves the program's constraints to the service", () => {
     const ban = (on: string) => `<rsc_location id="c1" rsc="${on}" node="n3" score="-INFINITY"/>`;
     const commands = plan(

@@ -185,7 +185,7 @@ describe("a hot standby group", () => {
     assert.equal(found.props!.incomplete, true);
     assert.match(
       stderr.text,
-      /web: the hot standby differs from what is declared: the constraint order-s-clone-ip-mandatory is missing; interleave of s-clone is false/,
+      /web: the hot standby differs from what is declared: the constraint order-s-clone-ip-mandatory is missing; in s-clone, interleave is false/,
     );
     const after = await resourceGroup.update("web", found.props!, inputs.group);
     assert.ok(!("incomplete" in after.outs));

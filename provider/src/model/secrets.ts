@@ -19,10 +19,26 @@ export const containsSecret = (value: unknown): boolean =>
  * @param parentInput the name of the input that contains this one, such as "options"
  */
 export function isSecretInput(name: string, value: unknown, parentInput: string | undefined): boolean {
-  return parentInput === "options" || parentInput === "attributes"
+  return ["options", "attributes", "meta", "properties", "values"].includes(parentInput ?? "")
     ? isSecretOption(name, String(value))
     : // Agent names and program paths are never secrets, even if they contain a word such as "token".
       !["agent", "path"].includes(name) && containsSecret(value);
+}
+
+/**
+ * Says how a value in the CIB differs from the declared one, as in "NAME is 1, but the program declares 2". If either
+ * may be a secret, it shows neither.
+ */
+export function describeDifference(
+  name: string,
+  actual: string | undefined,
+  declared: string,
+  isHidden = false,
+): string {
+  const isSecret = (value = ""): boolean => secrecyOf({ kind: "option", name, value }) !== "none";
+  if (isHidden || isSecret(actual) || isSecret(declared))
+    return `${name} ${actual === undefined ? "is not set" : "differs from the declared value"}`;
+  return `${name} is ${actual ?? "not set"}, but the program declares ${declared}`;
 }
 
 /** Formats values as "name=value" pairs for a comment in a generated program, with secrets masked. */
@@ -40,12 +56,16 @@ export function likelySecrets(name: string, value: string): string[] {
   return /^pass(word|wd)$/i.test(name) || (isSecretOption(name, value) && !isSetting) ? [value] : [];
 }
 
-/** Returns the values in a CIB that look like secrets, whoever has written them. The CIB may be malformed. */
-export function secretsInCib(xml: string): string[] {
+/** Returns the values in a CIB that look like secrets, whoever has written them. */
+export const secretsInCib = (xml: string): string[] =>
+  pairsInCib(xml).flatMap(({ name, value }) => likelySecrets(name, value));
+
+/** Returns the name/value pairs and the recipients in a CIB, which may be malformed. */
+export function pairsInCib(xml: string): { name: string; value: string }[] {
   return (xml.match(/<(nvpair|recipient)(\s+[\w-]+="[^"]*")+/g) ?? []).flatMap((start) => {
     try {
       const { name = "", value = "" } = parseXml(`${start}/>`).attributes;
-      return likelySecrets(name, value);
+      return [{ name, value }];
     } catch {
       return [];
     }

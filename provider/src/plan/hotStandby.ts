@@ -5,9 +5,11 @@
  */
 import { refusedChange } from "../common/errors";
 import type { Cib, Clone, Constraint, Group } from "../model/cib";
+import { describeDifference } from "../model/secrets";
 import { holdsWaitingFor, removeHolds } from "../marks/holds";
 import {
   findStandbyConstraints,
+  desiredCloneBindings,
   desiredStandbyConstraints,
   desiredRequirementConstraints,
   groupedMembers,
@@ -20,10 +22,11 @@ import {
 } from "../model/hotStandby";
 import { desiredNetworkConstraints } from "../model/networkMembers";
 import { finishMoveCommands, holdStoppedCommands, isDisabled, hotToColdMeta } from "../marks/staged";
-import { ungroupCommands, removeFromTagsCommands } from "../model/removal";
+import { ungroupCommands } from "../model/removal";
 import { cloneOrBundleProblem } from "../model/unsupported";
 import { setAttributes, setMarks } from "../model/cibEdits";
 import { cloneResource, createConstraint, deleteByXPath, setMeta, type PcsCommand } from "../pcs/commands";
+import { planCarryToAddress, planCarryToServices } from "./carriedReferences";
 import { everyNodeBindings, planGroupWithClones } from "./everyNode";
 import type { DeclaredGroup } from "./group";
 import { diffAttributes } from "./primitive";
@@ -49,14 +52,13 @@ export type PreviousGroup = Pick<
  * Returns the commands that arrange the members as declared: as a group, or in hot standby. This includes switching
  * from one mode to the other.
  *
- * @param isDeclaredConstraint returns whether the program still declares a constraint, which then survives the deletion
- *   of the clone
+ * @param isDeclaredConstraint returns whether the program still declares a constraint
  */
 export function planGroupOrHotStandby(
   cib: Cib,
   declared: DeclaredGroup,
   previous: PreviousGroup | undefined,
-  isDeclaredConstraint?: (constraint: string) => boolean,
+  isDeclaredConstraint: (constraint: string) => boolean = () => false,
 ): PcsCommand[] {
   if (declared.standby === "hot") return planHotStandby(cib, declared, previous);
   const cloned = findServicesToUnclone(cib, declared, previous);
@@ -66,9 +68,18 @@ export function planGroupOrHotStandby(
     assertNotDisabled(declared, cib.clones.get(hotStandbyCloneId(id)), change);
   }
   const addressBindings = hot ? findStandbyConstraints(cib, hot.addresses, hotStandbyCloneId(hot.service)) : [];
-  const uncloned = planUncloning(cib, cloned, addressBindings, isDeclaredConstraint);
+  const members = [declared.id, ...declared.members];
+  const bindings = [
+    ...addressBindings,
+    ...findCloneBindings(cib, declared.id, [...members, ...(previous?.members ?? [])]),
+  ];
+  const carried = planCarryToServices(cib, cloned, { members, bindings }, isDeclaredConstraint);
+  // The tags have moved by the time that the clones are deleted.
+  const withoutTags = { ...cib, references: cib.references.filter(({ kind }) => kind !== "tag") };
+  const uncloned = planUncloning(cloned.length > 0 ? withoutTags : cib, cloned, addressBindings);
   return [
     ...(hot ? releaseAddresses(cib, hot.addresses, hot.service) : []),
+    ...carried,
     ...uncloned.commands,
     ...stopDepartingNetworkMembers(cib, declared, previous),
     ...planGroupWithClones(
@@ -82,6 +93,16 @@ export function planGroupOrHotStandby(
       .filter((id) => declared.members.includes(id))
       .map((id) => setMarks(uncloned.cib, uncloned.cib.primitives.get(id)!, hotToColdMeta(declared.id))),
   ];
+}
+
+/** Returns the constraints by which the package binds a group and the clones of its members to each other. */
+function findCloneBindings(cib: Cib, group: string, members: readonly string[]): Constraint[] {
+  const cloned = [...new Set(members)].filter((id) => isInHotStandbyClone(cib, id));
+  const dependents = [group, ...cloned.map(hotStandbyCloneId)];
+  return findCounterparts(
+    cib,
+    dependents.flatMap((dependent) => cloned.flatMap((id) => desiredCloneBindings([id], dependent))),
+  );
 }
 
 /** Without its constraints, a network member could start on another node, and draw the address's traffic there. */
@@ -166,7 +187,7 @@ function planHotStandby(cib: Cib, declared: DeclaredGroup, previous: PreviousGro
   const group = cib.groups.get(declared.id);
   const previousHot = previous?.standby === "hot" ? previous : undefined;
   assertHotStandbyPossible(cib, declared, previous, group);
-  const groupRemoval = group ? [...removeFromTagsCommands(cib, group.id), ...ungroupCommands(cib, group)] : [];
+  const groupRemoval = group ? planGroupRemoval(cib, group, declared, previous) : [];
   const desiredMeta = cloneMeta(declared);
   const existingBindings = findStandbyConstraints(
     cib,
@@ -216,6 +237,20 @@ function planHotStandby(cib: Cib, declared: DeclaredGroup, previous: PreviousGro
     ...releaseAddresses(cib, addresses, service),
     ...finishMoveCommands(cib, declared.members),
   ];
+}
+
+/** Returns the commands that dissolve the group, after its constraints and tags have moved to the first address. */
+function planGroupRemoval(
+  cib: Cib,
+  group: Group,
+  declared: DeclaredGroup,
+  previous: PreviousGroup | undefined,
+): PcsCommand[] {
+  const { id, members, networkMembers = [] } = declared;
+  const addresses = hotStandbyAddresses(declared);
+  const bindings = findCloneBindings(cib, id, [...members, ...(previous?.members ?? [])]);
+  const succession = { from: id, to: addresses[0]!, members, bindings };
+  return [...planCarryToAddress(cib, succession, [...addresses, ...networkMembers]), ...ungroupCommands(cib, group)];
 }
 
 /**
@@ -344,8 +379,7 @@ function assertHotStandbyPossible(
     }),
     ...(clone && !previous
       ? Object.entries(diffAttributes(clone.meta, cloneMeta({ meta }))).map(
-          ([name, value]) =>
-            `the clone ${clone.id}: its ${name} is ${clone.meta[name] ?? "not set"}, but the program declares ${value}`,
+          ([name, value]) => `the clone ${clone.id}: its ${describeDifference(name, clone.meta[name], value)}`,
         )
       : []),
   ];

@@ -95,7 +95,7 @@ export function planTagDeletion(
   return { commands: [deleteByXPath(`//tags/tag[@id="${id}"]`)], kept: [], named: [] };
 }
 
-const untagCommand = (tag: string, resource: string): PcsCommand =>
+export const untagCommand = (tag: string, resource: string): PcsCommand =>
   deleteByXPath(`//tags/tag[@id="${tag}"]/obj_ref[@id="${resource}"]`);
 
 /**

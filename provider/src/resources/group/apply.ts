@@ -23,7 +23,6 @@ import type { ClusterSession } from "../../session/clusterSession";
 import type { Applied, ChangeRequest } from "../../lifecycle/resourceType";
 import { adoptionBaseline, desiredGroup, planColdGroup, toDeclaredGroup, withWaitingMembersInError } from "./plan";
 import { checkDepartingServices, checkQueuedMail } from "./postfix/checks";
-import { warnAboutUncloning, withoutCloneBindings } from "./everyNode";
 import { startMembersThatLeft } from "./formerMembers";
 import type { GroupState, Inputs, State } from "./schema";
 
@@ -76,7 +75,6 @@ export async function applyGroup({
     ...wanted,
     members: groupedMembers(wanted).filter((id) => !uncloned.includes(id)),
   });
-  warnAboutUncloning(session, withoutCloneBindings(cib, resourceId, previous?.everyNode), uncloned);
   const activeNode = findActiveNode(status, cib.groups.get(resourceId)?.members ?? []);
   const { cib: before } = await withSurplusInstancesStopped(session, uncloned, activeNode, () =>
     transact(session, resourceId, planColdGroup(session, inputs, wanted, baseline), { makes: resourceId, planMarks }),

@@ -56,7 +56,7 @@ export function withoutCloneBindings(cib: Cib, group: string, services: readonly
 }
 
 /** Warns of the references that are lost with the clones of these services. The program's constraints are kept. */
-export function warnAboutUncloning(session: ClusterSession, cib: Cib, services: readonly string[]): void {
+function warnAboutUncloning(session: ClusterSession, cib: Cib, services: readonly string[]): void {
   if (services.length === 0) return;
   const references = cib.references.filter(({ kind, id }) => kind !== "constraint" || !session.program.isDeclared(id));
   for (const id of services) warnAboutLostReferences(session, { ...cib, references }, hotStandbyCloneId(id));

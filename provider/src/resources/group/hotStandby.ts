@@ -16,6 +16,7 @@ import { cleanUpResource } from "../../cluster/cleanUp";
 import { observeRecent } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
 import type { Cib } from "../../model/cib";
+import { describeDifference } from "../../model/secrets";
 import {
   desiredStandbyConstraints,
   hotStandbyAddresses,
@@ -46,7 +47,7 @@ import {
 import { describeBindingDrift, describeSurplusBans } from "../../plan/requiredServices";
 import type { ClusterSession } from "../../session/clusterSession";
 import { isOwnOn } from "../../manifest/queries";
-import { withoutCloneBindings } from "./everyNode";
+import { assertGroupUnreferenced } from "./declaredReferences";
 
 /**
  * Creates or updates a hot standby, or converts between hot standby and an ordinary group.
@@ -64,24 +65,14 @@ export async function applyHotStandby(
 ): Promise<{ existed: boolean }> {
   const { cib, status } = observation;
   // Plan once and discard the result, so that a conflict throws before any failure is cleaned up.
-  planGroupOrHotStandby(cib, wanted, previous);
+  assertGroupUnreferenced(session, cib, wanted);
+  planGroupOrHotStandby(cib, wanted, previous, (id) => session.program.isDeclared(id));
   // When changing to cold standby, find the service in the old member list: the new list may have members after it.
   const hotDeclaration = wanted.standby === "hot" ? wanted : (previous ?? wanted);
   const { service, addresses, required, clone } = hotStandbyParts(hotDeclaration, cib);
   // A change to cold standby must stop the service on all nodes but one, so Pacemaker must be managing the service.
   if (clone && wanted.standby !== "hot") assertStoppable(observation, wanted.id, [...required, service]);
   await cleanUpFailures(session, status, wanted.members);
-  // The program's constraints on a group are deleted with the group, so they are reported. Those on a clone move to the
-  // service.
-  if (wanted.standby !== "hot") {
-    const requires = [...new Set([...required, ...(wanted.requires ?? [])])];
-    warnAboutDissolvedClones(session, cib, { members: hotDeclaration.members, requires }, wanted.everyNode);
-  } else if (cib.groups.has(wanted.id))
-    warnAboutLostReferences(
-      session,
-      withoutCloneBindings(cib, wanted.id, [...required, ...(previous?.everyNode ?? [])]),
-      wanted.id,
-    );
   const containerId = wanted.standby === "hot" ? hotStandbyCloneId(service) : wanted.id;
   const commit = (): ReturnType<typeof transact> =>
     transact(
@@ -149,16 +140,11 @@ export function restoreHotStandbyCommands(
   ];
 }
 
-/** Warns of the references that are lost when the clones of a hot standby are deleted, except those of `kept`. */
-function warnAboutDissolvedClones(
-  session: ClusterSession,
-  cib: Cib,
-  group: StandbyMembers,
-  kept: readonly string[] = [],
-): void {
+/** Warns of the references that are lost when the clones of a hot standby are deleted. */
+function warnAboutDissolvedClones(session: ClusterSession, cib: Cib, group: StandbyMembers): void {
   const { service, required } = hotStandbyParts(group, cib);
   const withoutStandby = withoutStandbyConstraints(cib, group);
-  for (const id of [...required, service].filter((member) => !kept.includes(member)))
+  for (const id of [...required, service])
     warnAboutLostReferences(session, withoutOwnConstraints(session, withoutStandby, id), hotStandbyCloneId(id));
 }
 
@@ -225,8 +211,7 @@ export function describeStandbyDrift(cib: Cib, declared: DeclaredGroup): string[
     ...Object.entries(meta)
       .filter(([name, value]) => !sameValue(name, clone?.meta[name], value))
       .map(
-        ([name, value]) =>
-          `${name} of ${hotStandbyCloneId(service)} is ${clone?.meta[name] ?? "not set"}, but the program declares ${value}`,
+        ([name, value]) => `in ${hotStandbyCloneId(service)}, ${describeDifference(name, clone?.meta[name], value)}`,
       ),
     ...declared.members
       // A member that was stopped for a delete or an update has its own id in `pulumi-staged`, so any value counts.

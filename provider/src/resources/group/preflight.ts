@@ -3,6 +3,7 @@ import { observeShared } from "../../cluster/cibReader";
 import { previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
 import type { ChangeRequest } from "../../lifecycle/resourceType";
 import { groupPreviewCommands } from "../../preview/resourcePreview";
+import { assertGroupUnreferenced } from "./declaredReferences";
 import { adoptionBaseline, desiredGroup, toDeclaredGroup, withWaitingMembersInError } from "./plan";
 import { checkQueuedMail } from "./postfix/checks";
 import { checkPostfixListens } from "./postfix/listening";
@@ -15,6 +16,7 @@ export async function preflightGroup({
 }: ChangeRequest<Inputs, Inputs | undefined>): Promise<void> {
   const { cib, status } = await observeShared(session);
   const previousOfSameObject = previousIfSameObject(inputs, previous);
+  assertGroupUnreferenced(session, cib, toDeclaredGroup(inputs));
   await checkQueuedMail(session, { cib, status }, inputs, previousOfSameObject, previousOfSameObject?.members);
   if (!previous && !cib.groups.has(inputs.resourceId)) await checkPostfixListens(session, inputs);
   withWaitingMembersInError(cib, inputs, () =>
