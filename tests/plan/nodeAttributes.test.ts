@@ -109,7 +109,7 @@ describe("node attributes", () => {
     const given = { node: "a", attributes: { rack: "canary" } };
     assert.throws(() => plan(given), /rack is .*, but the program declares canary/);
     assert.throws(
-      () => plan({ ...given, isSecret: (name) => name === "rack" }),
+      () => plan({ node: "a", attributes: { rack: "https://me:canary@example.org/" } }),
       (error: Error) =>
         error.message.includes("- rack differs from the declared value\n") && !error.message.includes("canary"),
     );

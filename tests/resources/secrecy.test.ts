@@ -61,6 +61,15 @@ const secretArguments = [
   `https://hooks.example.org/${word}`,
 ];
 
+/** Nothing but its place in a command says what such a word is. */
+const positionalArguments = [
+  `send me ${word}`,
+  `send --to ann@example.org '${word} 2' /var/spool/out`,
+  `send -x ${word}`,
+  `send -x${word}`,
+  `send --quiet -- ${word}`,
+];
+
 const harmlessArguments = [
   `--queue=${word} --action correspond`,
   `--key=/etc/ssl/${word}.key`,
@@ -68,6 +77,7 @@ const harmlessArguments = [
   `--auth=none --noauth ${word}`,
   `LANG=${word} send -p 25`,
   `https://example.org/?to=${word}`,
+  `/bin/send -oi -f \${sender} /etc/${word} ${word}.example.org 192.0.2.9:25 -- $recipient`,
 ];
 
 const command = (args: string): string => `/usr/bin/env ${args}`;
@@ -91,11 +101,11 @@ const secretSettings: readonly Settings[] = [
   { main: { mine: word, postscreen_dnsbl_sites: "${mine}.zen.dq.spamhaus.net" } },
   { main: { mine: word, zone: "zen.dq.spamhaus.net", postscreen_dnsbl_sites: "$mine.$zone" } },
   { main: { mine: word }, ...override("postscreen_dnsbl_sites=$mine.zen.dq.spamhaus.net") },
-  ...secretArguments.flatMap((args) => [
+  ...[...secretArguments, ...positionalArguments].flatMap((args) => [
     pipe(args),
     { main: { mailbox_command: command(args) } },
-    { main: { import_environment: args } },
   ]),
+  ...secretArguments.map((args) => ({ main: { import_environment: args } })),
 ];
 
 const harmlessSettings: readonly Settings[] = [
@@ -208,7 +218,10 @@ const placesOfCommands: Readonly<Record<string, (args: string) => Promise<string
 describe("adopt, for a command line", () => {
   for (const [place, show] of Object.entries(placesOfCommands))
     test(`in ${place}, keeps only the harmless arguments in the program`, async () => {
-      assert.deepEqual(await shownOf([...secretArguments, ...harmlessArguments], show), harmlessArguments);
+      assert.deepEqual(
+        await shownOf([...secretArguments, ...positionalArguments, ...harmlessArguments], show),
+        harmlessArguments,
+      );
     });
 });
 
@@ -219,7 +232,7 @@ test("adopt takes the same names for secret in a cluster as in Postfix", async (
 
 test("adopt keeps aliases in the program whose names only resemble those of secrets", async () => {
   const aliases = ["secretary", "community", "passenger", "key"].map((name) => `${name}: ${word}\n`);
-  const all = [...aliases, `hook: "|/usr/local/bin/webhook ${word}"\n`];
+  const all = [...aliases, `hook: "|/usr/local/bin/webhook /etc/${word}"\n`];
   assert.deepEqual(await shownOf(all, adoptedAliases), all);
 });
 

@@ -1,9 +1,10 @@
 /** Decides what is a secret, for `adopt`, the comparison of nodes, `lint`, the preview and errors. */
+import { hasUnexplainedArgument } from "./positionalArguments";
 import { isSecretName } from "./secretNames";
 
 /**
  * A "likely" secret is neither printed nor written into a generated program. A "possible" one has a form in which a
- * password cannot be recognized, such as the arguments of any program. A message omits it, but a program keeps it.
+ * password cannot be recognized, such as the value of any option of a program. A message omits it, but a program keeps it.
  */
 export type Secrecy = "likely" | "possible" | "none";
 
@@ -22,7 +23,7 @@ export function secrecyOf(subject: Subject): Secrecy {
 function isLikelySecret(subject: Subject): boolean {
   const { value } = subject;
   const matches = (patterns: readonly RegExp[], text = value): boolean => patterns.some((one) => one.test(text));
-  if (matches(inAnyText)) return true;
+  if (matches(inAnyText) || hasPositionalSecret(subject)) return true;
   switch (subject.kind) {
     case "text":
       return matches(inOneValue);
@@ -48,6 +49,23 @@ function isLikelySecret(subject: Subject): boolean {
       );
   }
 }
+
+/** Whether a command line has an argument that may be a password, although no name says so. */
+function hasPositionalSecret(subject: Subject): boolean {
+  const { kind, value } = subject;
+  if (kind === "service" || kind === "file") {
+    const start = kind === "service" ? /\sargv=(.*)/g : /(?:"\||\|"|(?:^|[\s,:])\|(?=\/\w))([^"\n]*)/g;
+    return commandsIn(value, start).some((command) => hasUnexplainedArgument(command, true));
+  }
+  const name = "name" in subject ? subject.name : "";
+  if (kind === "option" && argumentsOption.test(name)) return hasUnexplainedArgument(value, false);
+  const isCommand = commandName.test(name) || /^\/(\S*\/)?(s?bin|libexec)\/\S+\s/.test(value);
+  return isCommand && hasUnexplainedArgument(value, true);
+}
+
+/** The options and parameters whose value is a command, and the options that have only the arguments of one. */
+const commandName = /(^|[_-])(cmd|command|hook|script)$/i;
+const argumentsOption = /(^|[_-])(args|arguments|cmdline|opts?|params|parameters)$|(?<!mount)[_-]options$/i;
 
 /** Returns the commands in a text with continuation lines, without the folder of each program. */
 const commandsIn = (text: string, command: RegExp): string[] =>
@@ -156,7 +174,7 @@ export function secretPartsOf(value: string): string[] {
 
 /**
  * Masks the secrets that Postfix's log quotes, and that need not be known to be found: the password in a URL and the key
- * of a DNS list. The agents do the same to URLs in base/findings.py, because they also write to the node's log.
+ * of a DNS list. The agents do the same in base/findings.py, because they also write to the node's log.
  */
 export function maskEvidentSecrets(text: string): string {
   return text

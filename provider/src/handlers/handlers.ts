@@ -11,6 +11,7 @@ import { create } from "./create";
 import { deleteResource } from "./delete";
 import { diff } from "./diff";
 import { withEarlierChanges } from "./lateRefusal";
+import { maskConflict } from "./maskedConflicts";
 import { read } from "./read";
 import type { ResourceType } from "../lifecycle/resourceType";
 import type { CheckFailure } from "../lifecycle/schema";
@@ -54,6 +55,7 @@ export function createHandlers(deployment: Deployment, type: ResourceType, known
     } catch (error) {
       // Changes that have passed the same check of `maxDisruption` begin in this turn, and must be named too.
       await nextTurn();
+      if (error instanceof Error) error.message = maskConflict(deployment, properties, error.message);
       throw withEarlierChanges(error, deployment.changedResources.list());
     } finally {
       await deployment.log.flush();
@@ -69,15 +71,18 @@ export function createHandlers(deployment: Deployment, type: ResourceType, known
       call(news, async (context) => {
         const state = stored(olds);
         const result = await check(context, state, news);
-        if (result.failures.length > 0) return result;
+        const refused = (failures: readonly CheckFailure[]) => ({
+          ...result,
+          failures: failures.map((one) => ({ ...one, reason: maskConflict(deployment, news, one.reason) })),
+        });
+        if (result.failures.length > 0) return refused(result.failures);
         const failures = await findComponentFailures(context, state, news, (part, inputs) =>
           createHandlers(part.deployment, part.type, part.urn).check({}, inputs),
         );
-        if (failures.length > 0) return { ...result, failures };
+        if (failures.length > 0) return refused(failures);
         const refusal = await recordCheck(context, state, news, result.inputs);
         if (!refusal) return result;
-        const failure = { property: "", reason: messageOf(refusal) };
-        return { ...result, failures: [failure] };
+        return refused([{ property: "", reason: messageOf(refusal) }]);
       }),
     diff: (_id, olds, news) =>
       call(

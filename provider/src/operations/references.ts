@@ -4,6 +4,7 @@
  */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Constraint } from "../model/cib";
+import { formatRedactedPairs } from "../model/secrets";
 import { isHold } from "../model/constraints";
 import { deferredConstraints } from "../marks/holds";
 import { directResourceIds } from "../model/references";
@@ -68,7 +69,7 @@ export function warnAboutEmptiedGroup(session: ClusterSession, cib: Cib, leaving
   const group = findEmptiedGroup(cib, leaving);
   if (!group) return;
   warnAboutLostReferences(session, cib, group.id);
-  const meta = Object.entries(group.meta).map(([name, value]) => `${name}=${value}`);
+  const meta = Object.entries(group.meta).map(([name, value]) => formatRedactedPairs({ [name]: value }));
   session.reporter.warn(
     group.id,
     `is removed together with its last member ${leaving.join(", ")}` +

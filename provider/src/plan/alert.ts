@@ -1,5 +1,6 @@
 /** Plans the creation, update and deletion of an alert and its recipients. */
 import { containsSecret } from "../model/secrets";
+import { describeDifference } from "../model/secrets";
 import type { Cib } from "../model/cib";
 import { configurationOf, parseSettingSet, type SettingSet } from "../model/settings";
 import { sameText, sameValue, type Values } from "../model/values";
@@ -241,10 +242,9 @@ function settingsDifferences(possessive: string, existing: AlertSettings, declar
   const valueDifferences = (existingValues: Values, declaredValues: Values, isMeta: boolean) =>
     Object.entries(declaredValues)
       .filter(([name, value]) => !(isMeta ? sameValue : sameText)(name, existingValues[name], value))
-      .map(([name, value]) =>
-        isMeta
-          ? `${possessive} ${name} is ${existingValues[name] ?? "not set"}, but the program declares ${value}`
-          : `${possessive} option ${name} ${name in existingValues ? "differs from the declared value" : "is not set"}`,
+      .map(
+        ([name, value]) =>
+          `${possessive} ${isMeta ? "" : "option "}${describeDifference(name, existingValues[name], value, !isMeta)}`,
       );
   return [
     ...(declared.description === undefined || declared.description === existing.description

@@ -1,5 +1,6 @@
 /** Plans the creation, update and deletion of a clone. */
 import { clonedPrimitives, elementNameOf, type Cib } from "../model/cib";
+import { describeDifference } from "../model/secrets";
 import { releaseHeldStoppedCommands } from "../marks/staged";
 import { stagedMark } from "../model/markNames";
 import { deleteReferencesCommands, removeFromTagsCommands, uncloneCommands } from "../model/removal";
@@ -179,7 +180,7 @@ export function assertNoCloneConflict(
           .filter(([name]) => !isFixedByMasterTag(name))
           .map(
             ([name, value]) =>
-              `its ${name} is ${existing.meta[name] ?? "not set"}, but the program declares ${value} (adopt: "update" changes it)`,
+              `its ${describeDifference(name, existing.meta[name], value)} (adopt: "update" changes it)`,
           )
       : []),
     // A promotable or globally unique clone behaves differently, so it is only adopted if the program declares that

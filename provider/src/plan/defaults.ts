@@ -1,5 +1,6 @@
 /** Plans the creation, update and deletion of a set of resource defaults or operation defaults. */
 import type { Cib } from "../model/cib";
+import { describeDifference } from "../model/secrets";
 import { sameRuleText, formatRule } from "../model/ruleText";
 import { parseScore } from "../model/score";
 import { configurationOf, parseSettingSet, type SettingSet } from "../model/settings";
@@ -164,9 +165,7 @@ function defaultsDifferences(existing: SettingSet, declared: DeclaredDefaults): 
   return [
     ...Object.entries(values)
       .filter(([name, value]) => !sameValue(name, existing.values[name], value))
-      .map(
-        ([name, value]) => `its ${name} is ${existing.values[name] ?? "not set"}, but the program declares ${value}`,
-      ),
+      .map(([name, value]) => `its ${describeDifference(name, existing.values[name], value)}`),
     ...(sameRuleText(actual, rule)
       ? []
       : [`its rule is ${actual ?? "none"}, but the program declares ${rule ?? "none"}`]),

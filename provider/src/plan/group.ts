@@ -1,5 +1,6 @@
 /** Plans the creation and update of a resource group: its members, their order and its meta attributes. */
 import type { Cib, Group } from "../model/cib";
+import { describeDifference } from "../model/secrets";
 import { movingMark, stagedMark } from "../model/markNames";
 import { cloneOrBundleProblem } from "../model/unsupported";
 import { formatWaitingMark } from "../marks/waiting";
@@ -141,8 +142,7 @@ function assertNoGroupConflict(
             ? []
             : [`its members are ${existing.members.join(", ")}, but the program declares ${members.join(", ")}`]),
           ...Object.entries(diffAttributes(existing.meta, meta)).map(
-            ([name, value]) =>
-              `meta: its ${name} is ${existing.meta[name] ?? "not set"}, but the program declares ${value}`,
+            ([name, value]) => `meta: its ${describeDifference(name, existing.meta[name], value)}`,
           ),
         ]
       : []),

@@ -1,6 +1,7 @@
 /** Plans changes to a node's attributes, its utilization, and its standby and maintenance modes. */
 import { refusedChange } from "../common/errors";
 import type { Cib } from "../model/cib";
+import { isSecretOption } from "../model/secrets";
 import { nodeNames } from "../model/nodeNames";
 import { nodeSettings, unconditionalValues, type NodeSettings, type SettingSet } from "../model/settings";
 import { unusedId } from "../model/cibEdits";
@@ -18,7 +19,7 @@ import { planOwnedValues, noOwnedValues, type OwnedValues, type DeclaredValues }
 import type { Values } from "../model/values";
 
 /** The settings that a program declares for a node. */
-export interface DeclaredNodeSettings extends Pick<DeclaredValues, "what" | "adopts" | "isSecret"> {
+export interface DeclaredNodeSettings extends Pick<DeclaredValues, "what" | "adopts"> {
   readonly node: string;
   readonly attributes: Values;
   readonly utilization: Values;
@@ -112,7 +113,6 @@ export function planNodeSettings(
       adopts,
       unset: defaultModeAttributes,
       comparesAsText: true,
-      ...(declared.isSecret ? { isSecret: declared.isSecret } : {}),
     },
     owned.attributes,
     declaredElsewhere.attributes,
@@ -131,7 +131,7 @@ export function planNodeSettings(
       // Turn a mode off by removing its attribute, as `pcs node unstandby` does.
       const valueToWrite = isMode(name) && value === modeOff ? "" : value;
       if (valueToWrite === "" && !(name in actual)) return [];
-      return valueToWrite !== "" && declared.isSecret?.(name, valueToWrite)
+      return valueToWrite !== "" && isSecretOption(name, valueToWrite)
         ? [setSecretAttribute(cib, settings, name, valueToWrite)]
         : [setNodeAttribute(node, name, valueToWrite)];
     }),

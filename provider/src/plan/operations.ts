@@ -1,6 +1,7 @@
 /** Plans changes to the operations (monitor, start, stop, ...) of a primitive, and reads them back for a refresh. */
 import { refusedChange } from "../common/errors";
 import type { Cib, ConfiguredOperation, Primitive } from "../model/cib";
+import { describeDifference } from "../model/secrets";
 import { sameDuration } from "../model/duration";
 import { sameValue, readDeclared, type Values } from "../model/values";
 import { unusedId, roleNameTranslator } from "../model/cibEdits";
@@ -130,10 +131,7 @@ export function operationDifferences(primitive: Primitive, declared: Operations)
       if (isList(entries) && !operation) return [`it has no ${isProbe(values) ? "operation for its probe" : label}`];
       return Object.entries(values)
         .filter(([key, value]) => !sameValue(key, operationAttribute(operation, key), value))
-        .map(
-          ([key, value]) =>
-            `its ${label} ${key} is ${operationAttribute(operation, key) ?? "not set"}, but the program declares ${value}`,
-        );
+        .map(([key, value]) => `its ${label} ${describeDifference(key, operationAttribute(operation, key), value)}`);
     });
   });
 }

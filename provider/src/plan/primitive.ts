@@ -1,6 +1,7 @@
 /** Plans the creation and update of a primitive, and reads its attributes back for a refresh. */
 import { refusedChange } from "../common/errors";
 import type { Cib, Primitive } from "../model/cib";
+import { describeDifference } from "../model/secrets";
 import { movingMark, stagedMark } from "../model/markNames";
 import { assertNotInCloneOrBundle } from "../model/unsupported";
 import { respelledOptions, sameOption } from "../model/options";
@@ -200,11 +201,7 @@ function attributeDifferences(
 ): string[] {
   return Object.entries(declared)
     .filter(([name, value]) => !isSame(name, existing[name], value))
-    .map(([name, value]) => {
-      const actual = existing[name];
-      if (!hidesValues) return `its ${name} is ${actual ?? "not set"}, but the program declares ${value}`;
-      return `its ${name} ${actual === undefined ? "is not set" : "differs from the declared value"}`;
-    });
+    .map(([name, value]) => `its ${describeDifference(name, existing[name], value, hidesValues)}`);
 }
 
 /**

@@ -4,6 +4,7 @@
  */
 import { refusedChange } from "../common/errors";
 import { sameValue, type Values } from "../model/values";
+import { describeDifference } from "../model/secrets";
 
 /** The name/value pairs that a Pulumi resource manages, as recorded in its state. */
 export interface OwnedValues {
@@ -29,8 +30,6 @@ export interface DeclaredValues {
    * have an entry in `unset` are still compared by meaning.
    */
   readonly comparesAsText?: boolean;
-  /** Returns whether this value of this name is a secret, which messages must not show. */
-  readonly isSecret?: (name: string, value: string) => boolean;
 }
 
 /** The changes to make to name/value pairs, and the original values to record in the state. */
@@ -69,13 +68,7 @@ export function planOwnedValues(
   if (conflicting.length > 0)
     throw refusedChange(
       `${declared.what}: the cluster's values differ from what is declared:\n` +
-        conflicting
-          .map(([name, value]) =>
-            [value, effective[name] ?? ""].some((one) => declared.isSecret?.(name, one))
-              ? `- ${name} differs from the declared value\n`
-              : `- ${name} is ${effective[name]}, but the program declares ${value}\n`,
-          )
-          .join("") +
+        conflicting.map(([name, value]) => `- ${describeDifference(name, effective[name], value)}\n`).join("") +
         `Change the program to the values that the cluster has, or set adopt to "update" to change the cluster; deleting the resource then restores ` +
         `the old values.`,
     );

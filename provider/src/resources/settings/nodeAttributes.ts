@@ -19,7 +19,6 @@ import {
 } from "../../plan/nodeAttributes";
 import { readAttributes } from "../../plan/primitive";
 import type { OwnedValues } from "../../plan/values";
-import { isSecretOption } from "../../model/secrets";
 import type { NodeAttributesArgs, NodeAttributesOutputs } from "../../sdk/nodeAttributes";
 import { define, inputsOf } from "../../lifecycle/define";
 import { resolveOriginalValues, transferOriginalValue, withoutMarked } from "./ownedValues";
@@ -267,7 +266,6 @@ function planSettings(
       utilization: asStrings(settings.utilization),
       modes: declaredModes(settings),
       adopts: adopt === "update",
-      isSecret: isSecretOption,
     },
     owned,
     {

@@ -1,6 +1,7 @@
 /** Decides which original value a setting has, also when it moves between two resources or two stacks. */
 import { ownerOf } from "../../marks/owner";
 import type { Cib } from "../../model/cib";
+import { isSecretOption } from "../../model/secrets";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Values } from "../../model/values";
 
@@ -23,11 +24,13 @@ export function transferOriginalValue(
   original: string | undefined,
 ): void {
   const mismatch = session.journal.originalValues.transfer(claim, original);
+  const show = (value: string | undefined): string =>
+    value === undefined ? "not set" : isSecretOption(claim, value) ? "a secret" : value;
   if (mismatch)
     session.reporter.warn(
       previousOwner,
-      `${claim} was ${original ?? "not set"} before this program set it, but the resource that now declares it was created too early to ` +
-        `record that: a destroy will leave it unchanged (${mismatch.assumed ?? "not set"}). Restore it by hand after a destroy. To avoid this, ` +
+      `${claim} was ${show(original)} before this program set it, but the resource that now declares it was created too early to ` +
+        `record that: a destroy will leave it unchanged (${show(mismatch.assumed)}). Restore it by hand after a destroy. To avoid this, ` +
         `use an alias when you rename a resource.`,
     );
 }

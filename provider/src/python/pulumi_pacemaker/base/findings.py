@@ -7,6 +7,8 @@ from typing import List, NamedTuple
 MOST_LINES = 12
 # Starts a line that has no content of a file, and is therefore not censored: `ownWords` in model/files.ts.
 OWN_WORDS = "\x1e"
+# The key of an account, as the first label of a DNS list: `keyedZone` in common/secrecy.ts.
+KEY_OF_LIST = r"(?i)(?<![\w-])[\w-]+(?=\.\w+\.(?:dq\.spamhaus\.net|mail\.abusix\.zone))"
 
 
 class Finding(NamedTuple):
@@ -26,10 +28,11 @@ def print_findings(findings: List[Finding], state: object = None) -> None:
 
 
 def quotable(lines: List[str]) -> List[str]:
-    """Drops repeated lines, and the passwords in the URIs of databases."""
+    """Drops repeated lines, the passwords in the URIs of databases, and the keys of DNS lists."""
     kept: List[str] = []
     for line in lines:
         line = re.sub(r"(://[^\s:/@]*:)\S+@", r"\1[secret]@", re.sub(r"^(\S+)\[\d+\]:", r"\1:", line))
+        line = re.sub(KEY_OF_LIST, "[secret]", line)
         if line not in kept:
             kept.append(line)
     return kept[:MOST_LINES]

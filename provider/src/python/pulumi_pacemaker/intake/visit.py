@@ -7,6 +7,7 @@ import time
 from typing import Any, Dict, List, NamedTuple, Optional
 
 from pulumi_pacemaker.base.owners import output_of
+from pulumi_pacemaker.base.findings import quotable
 from pulumi_pacemaker.intake.parts import Defect, Inspection, reverse_lookup_part
 from pulumi_pacemaker.intake.recipients import recipients
 from pulumi_pacemaker.intake.silence import Waiting, explain_silence
@@ -54,7 +55,8 @@ def is_local(address: str) -> bool:
 
 
 def dialogue_defect(fault: Fault) -> Defect:
-    return Defect("Postfix", fault.step, "dialogue", True, f"the SMTP dialogue fails at {fault.text.rstrip('.')}")
+    text = quotable([f"the SMTP dialogue fails at {fault.text.rstrip('.')}"])[0]
+    return Defect("Postfix", fault.step, "dialogue", True, text)
 
 
 class Visit(Session):
