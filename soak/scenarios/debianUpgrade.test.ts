@@ -65,7 +65,7 @@ for (const standby of ["cold", "hot"])
     const relay = await startRelay(lab);
     t.after(() => relay.stop());
     // The page asks for these before the upgrade.
-    const defaults = { smtpd_forbid_bare_newline: "no", smtpd_forbid_unauth_pipelining: "no" };
+    const defaults = { smtpd_forbid_bare_newline: "normalize", smtpd_forbid_unauth_pipelining: "yes" };
     const postfix = Object.entries({ ...relayingParameters, ...defaults }).map(([name, value]) => [
       `postfix.${name}`,
       value,
