@@ -157,6 +157,24 @@ test("a replaced file keeps its SELinux label", (t) => {
   assert.equal(label(get), type);
 });
 
+test("a replaced file keeps its ACL, unless it gets another mode", (t) => {
+  const path = join(newFolder(t), "key");
+  writeFileSync(path, "old\n");
+  const python = (words: string) =>
+    spawnSync("/usr/bin/python3", ["-c", `import os, sys\n${words}`, path]).stdout.toString();
+  // user::rw- user:65534:r-- group::--- mask::r-- other::---
+  const acl = "0200000001000600ffffffff02000400feff000004000000ffffffff10000400ffffffff20000000ffffffff";
+  const get = `print(os.getxattr(sys.argv[1], "system.posix_acl_access").hex(), end="")`;
+  if (python(`os.setxattr(sys.argv[1], "system.posix_acl_access", bytes.fromhex("${acl}"))\n${get}`) !== acl)
+    return t.diagnostic("no ACLs here");
+  const aclAfter = (mode: string): string => {
+    for (const step of ["stage", "commit", "finish"])
+      run({ do: step, files: [wanted(path, mode, mode)], paths: [path] });
+    return python(get);
+  };
+  assert.deepEqual(["0640", "0600"].map(aclAfter), [acl, ""]);
+});
+
 test("revert restores the original file and removes a new one, even after an interrupted rollout", (t) => {
   const folder = newFolder(t);
   const [old, none] = [join(folder, "old"), join(folder, "none")];

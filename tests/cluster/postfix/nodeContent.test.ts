@@ -26,7 +26,7 @@ const properties = new pacemaker.ClusterProperties("properties", {
   properties: { "stonith-enabled": false },
 });
 const main = { smtpd_banner: "$myhostname ${version}", smtp_sasl_password_maps: "static:me:canary" };
-const maps = { routes: { content: "${version}.example smtp:" }, ...${JSON.stringify(maps)} };
+const maps = { routes: { content: "${version}.example smtp:\\n" }, ...${JSON.stringify(maps)} };
 const postfix = { main, maps, tls: new pulumi.Config().getSecretObject("tls") };
 new pacemaker.SmtpStack("smtp", { connection: cluster.connection, ip, cidrNetmask, postfix }, { dependsOn: properties });
 new pacemaker.SynchronizedFiles("keys", {
