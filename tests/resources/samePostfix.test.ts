@@ -118,12 +118,33 @@ describe("the takeover of a Postfix that serves", () => {
 });
 
 describe("a preview", () => {
-  test("of a create warns of differences, from the same read as the refusal", async () => {
-    const { service, compare, reads } = withRelay();
+  for (const verifySync of [undefined, true])
+    test(`of a create with verifySync: ${verifySync} refuses differences, with both ways out`, async () => {
+      const { service, reads } = withRelay();
+      const { failures = [] } = await systemdResource.check({}, { ...service, verifySync });
+      assert.match(
+        failures[0]?.reason ?? "",
+        new RegExp(
+          `mail: the nodes would treat mail differently, .*\n` +
+            ` +main.cf, relayhost: nothing on node-01, node-03; "\\[relay.example.org\\]" on node-02\n` +
+            `.*"postfix" input.*adopt --postfix .*"verifySync: false". Nothing was changed.`,
+        ),
+      );
+      assert.equal(reads.length, 3);
+    });
+
+  test("of a create passes differences that the declared settings end", async () => {
+    const { service, declare } = withRelay();
+    declare({ main: { relayhost: "[other]" } });
+    assert.deepEqual((await systemdResource.check({}, service)).failures, []);
+    assert.doesNotMatch(stderr.text, /differ/);
+  });
+
+  test("only warns of differences if the cluster runs that Postfix already", async () => {
+    const { cluster, service } = withRelay();
+    cluster.edit("resource create mail systemd:postfix op monitor interval=30s");
     assert.deepEqual((await systemdResource.check({}, service)).failures, []);
     assert.match(stderr.text, differs);
-    await assert.rejects(compare(), /relayhost/);
-    assert.equal(reads.length, 3);
   });
 
   test("of a create with verifySync: false, and of an update without the input, reads no node", async () => {

@@ -163,8 +163,8 @@ const consumers: Readonly<Record<string, (settings: Settings) => Promise<string>
   },
   async "the preview"(settings) {
     const start = stderr.text.length;
-    await systemdResource.check({}, serviceWith(settings));
-    return stderr.text.slice(start);
+    const { failures = [] } = await systemdResource.check({}, serviceWith(settings));
+    return [stderr.text.slice(start), ...failures.map(({ reason }) => reason)].join("\n");
   },
 };
 

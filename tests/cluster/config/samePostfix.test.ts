@@ -1,7 +1,7 @@
 /** What previews, `explain` and `lint` say of nodes whose Postfix differs. postfix/configuration.test.ts has the check. */
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { configuration, makeProject, oneSuite, onEveryNode, onFileCluster } from "../../../harness/cluster";
+import { configuration, failedWith, makeProject, oneSuite, onEveryNode, onFileCluster } from "../../../harness/cluster";
 import { ours, oursIn } from "../../../harness/commands/command";
 import { addressNode, otherNodes, program, sh } from "../../../harness/postfix/stack";
 import { assertUpToDate, declare, deploy, previewOf } from "./helpers";
@@ -34,10 +34,19 @@ onFileCluster(oneSuite("trixie"), "nodes whose Postfix differs", (lab) => {
 
   const restrict = () => sh(lab(), "node-03", "postconf -e smtpd_client_restrictions=reject");
 
-  test("are reported by the preview of a create", async (t) => {
+  test("refuse a create before anything is touched, unless the program ends the difference", async (t) => {
     const project = await newProject(t);
     await restrict();
-    assert.match(await previewOf(project, stack()), /smtpd_client_restrictions: nothing on node-01, node-02; "reject"/);
+    const before = await configuration(lab());
+    const difference = `smtpd_client_restrictions: nothing on node-01, node-02; "reject"`;
+    project.writeProgram(stack({ verifySync: true }));
+    failedWith(await project.preview(), difference, "verifySync: false");
+    project.writeProgram(stack({ postfix: { main: { biff: true }, trial: false } }));
+    failedWith(await project.up(), difference, "verifySync: false");
+    assert.equal(await configuration(lab()), before);
+    assert.equal((await sh(lab(), "node-01", "postconf -h biff")).trim(), "no");
+
+    await deploy(project, stack({ postfix: { main: { smtpd_client_restrictions: null }, trial: false } }));
   });
 
   test("are reported by the preview that adds verifySync: true", async (t) => {

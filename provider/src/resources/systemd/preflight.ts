@@ -43,7 +43,7 @@ export async function preflightUnit({
   );
   if (isCreatedNext) session.journal.checks.recordUnit(resourceId, cib, units);
   await (previous ? checkPostfix : checkPlannedPostfix)(session, status, inputs, units.unit);
-  await checkServiceTakeover(session, cib, inputs, units);
+  await checkServiceTakeover(session, cib, inputs, units, !previous);
   await warnOfChangedPostfix(session, inputs, previous);
   const wanted = toDeclaredPrimitive(inputs, units.unit, units.declared);
   const { agent, baseline, isOtherUnit } = deriveChange(cibWithoutReplaced, inputs, previousOfSameObject, wanted);

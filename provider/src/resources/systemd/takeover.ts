@@ -3,6 +3,7 @@ import type { UnitOnNodes } from "../../cluster/systemd/findUnit";
 import { findNodeOfNewGroup } from "../../lifecycle/servingNode";
 import { servingNodeOf } from "../../marks/serving";
 import type { Cib } from "../../model/cib";
+import { hasPostfixOfUnit } from "../../postfix/stacks";
 import type { ClusterSession } from "../../session/clusterSession";
 import { previewTakeover, type NewResource } from "../primitives/takeover";
 import { assertSamePostfix } from "./postfix/setup";
@@ -20,17 +21,22 @@ export async function findServiceNode(
   return running.some(([{ node }]) => node === addressNode) ? addressNode : undefined;
 }
 
-/** @throws PacemakerError (conflict) if the service is taken over, and another node would treat mail differently. */
+/**
+ * @param isNew whether the program did not have the service before
+ * @throws PacemakerError (conflict) if a Postfix comes under the cluster's control, running or not, and the nodes would
+ *   treat mail differently.
+ */
 export async function checkServiceTakeover(
   session: ClusterSession,
   cib: Cib,
   service: NewResource & Parameters<typeof assertSamePostfix>[1],
   units: UnitOnNodes,
+  isNew: boolean,
 ): Promise<void> {
   const node = await findServiceNode(session, cib, service, units);
-  if (node === undefined) return;
-  await assertSamePostfix(session, service, node);
-  previewTakeover(session, service.resourceId, `${units.unit} serves on ${node} already`);
+  const isAdded = isNew && !cib.primitives.has(service.resourceId) && !hasPostfixOfUnit(cib, units.unit);
+  if (isAdded || node !== undefined) await assertSamePostfix(session, service, node);
+  if (node !== undefined) previewTakeover(session, service.resourceId, `${units.unit} serves on ${node} already`);
 }
 
 /** Returns the units without those of the node that serves. They stay enabled until the takeover is complete. */
