@@ -32,3 +32,11 @@ test("unfinished updates are reported with their nodes, also for file resources,
     ],
   );
 });
+
+test("a secret that an operator has written into a readable input is not reported", async () => {
+  const { cluster, connection } = newCluster();
+  cluster.edit("resource create it ocf:pacemaker:Dummy fake=https://me:canary@example.org/");
+  const state = { connection, resourceId: "it", agent: "ocf:pacemaker:Dummy", options: { fake: "one" } };
+  const [found] = await detectDrift(sessionFor(connection).deployment, [declared("primitive", state)]);
+  assert.deepEqual(found!.inputs, [{ input: "options" }]);
+});

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { withoutHiddenInputs, toJson } from "../../lifecycle/boundary";
 import { isUnfinished } from "../../lifecycle/changedInputs";
 import { Deployment } from "../../lifecycle/deployment";
+import { findUnmarkedSecrets } from "../../lifecycle/stateSecrets";
 import type { Properties } from "../../manifest/inputs";
 import { resourceTypes } from "../../resources/registry";
 import { asInputs } from "../../lifecycle/context";
@@ -98,11 +99,11 @@ async function compareResource(
     const read = await resourceType.read({ session: sessionOf(stored.connection), state: stored });
     if (!read) return [{ ...summary, isGone: true, inputs: [] }];
     const current = toJson(read);
+    const unmarked = [stored, current].flatMap((one) => findUnmarkedSecrets(resourceType, one));
+    const hidden = [...secrets, ...unmarked.map(([input]) => input)];
     const inputs = resourceType.inputNames
       .filter((input) => !isDeepStrictEqual(stored[input], current[input]))
-      .map((input) =>
-        secrets.includes(input) ? { input } : { input, declared: stored[input], found: current[input] },
-      );
+      .map((input) => (hidden.includes(input) ? { input } : { input, declared: stored[input], found: current[input] }));
     return inputs.length > 0 || hasUnfinishedWork ? [{ ...summary, inputs }] : [];
   } catch (error) {
     const [problem = ""] = (error as Error).message.split("\n");
