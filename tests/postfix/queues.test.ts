@@ -288,7 +288,7 @@ describe("the configuration of a drain", () => {
     [
       `STORAGE=${storage} SUPERVISOR=supervisor.service`,
       automaticDrainPreamble("-"),
-      ...["instance.sh", "drainUnits.sh", "drainConfig.sh", "drain.sh"].map(shellLibrary),
+      ...["instance.sh", "idleMail.sh", "drainUnits.sh", "drainConfig.sh", "drain.sh"].map(shellLibrary),
       'startAutomatically "$@"\n',
     ].join("\n");
   const keepsMail = /-e soft_bounce=yes\n-P out\/unix\/soft_bounce=yes\n-P qmgr\/unix\/maximal_queue_lifetime=100d /;

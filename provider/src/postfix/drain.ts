@@ -34,7 +34,7 @@ function preambleOf(instance: string, own: Variables): string {
 
 /** Returns a shell script that defines the functions of drain.sh, and then runs the command line `step`. */
 function scriptOf(instance: string, step: string, own: Variables): string {
-  const library = ["instance.sh", "drainUnits.sh", "drainConfig.sh", "drain.sh"].map(shellLibrary);
+  const library = ["instance.sh", "idleMail.sh", "drainUnits.sh", "drainConfig.sh", "drain.sh"].map(shellLibrary);
   return [preambleOf(instance, own), ...library, `${step}\n`].join("\n");
 }
 

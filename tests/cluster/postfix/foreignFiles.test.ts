@@ -103,7 +103,9 @@ test("the names in the queue", needsRoot, async (t) => {
   const { sh, exec } = await newInstallation(t, "bookworm", "old");
   await sh(queue);
   const drain = async (steps: string): Promise<string> => {
-    const library = ["instance.sh", "drainUnits.sh", "drainConfig.sh", "drain.sh"].map(shellLibrary).join("\n");
+    const library = ["instance.sh", "idleMail.sh", "drainUnits.sh", "drainConfig.sh", "drain.sh"]
+      .map(shellLibrary)
+      .join("\n");
     return sh(`INSTANCE=- START_SECONDS=60 LIMIT_SECONDS=60\n${library}\nlocate\n${steps}`);
   };
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The steps of a drain. drain.ts joins this file with drainUnits.sh and drainConfig.sh, and parses what the steps print.
+# The steps of a drain. drain.ts joins this file with the other ones of its folder, and parses what the steps print.
 # The arguments of a step are the units that Postfix needs. $STORAGE names the storage that this node may lack.
 
 locate() {
@@ -64,7 +64,10 @@ refuseAncientMail() {
 startByHand() {
   beginDrain
   prepare "$@"
-  if findHandicaps | grep .; then
+  # A requeued message loses the record of its refusals, so the handicaps come first.
+  handicaps=$(findHandicaps)
+  renewIdleMail "$CONFIG" >&2 || :
+  if printf '%s\n' "$handicaps" | grep .; then
     refuseAncientMail
     forbidReturns
   fi
@@ -82,6 +85,8 @@ startByHand() {
 startAutomatically() {
   beginDrain --property="BindsTo=$SUPERVISOR" --property="After=$SUPERVISOR"
   prepare "$@"
+  # The pause between two drains does not count, however short the lifetime is.
+  renewIdleMail "$CONFIG" "$LIMIT_SECONDS" >&2 || :
   refuseAncientMail
   forbidReturns
   startParts "$queue"
