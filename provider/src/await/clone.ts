@@ -1,6 +1,6 @@
 /** Waits for the instances of a clone to start, and reports where they run. */
 import { PacemakerError } from "../common/errors";
-import { clonedPrimitives, type Cib } from "../model/cib";
+import { clonedPrimitives, type Cib, type Clone } from "../model/cib";
 import { hasStagedMark, isDisabled } from "../marks/staged";
 import { isPackageAgent } from "../model/healthCheck";
 import { hasOperationInProgress, type ClusterStatus } from "../model/status";
@@ -14,7 +14,7 @@ import { newStartFailures } from "./startFailures";
 import { startTimeoutSeconds } from "./start";
 import { waitFor, type WaitOptions } from "./wait";
 import { formatDiagnostics } from "../diagnosis/diagnostic";
-import { notConfiguredExitCode } from "../model/placement";
+import { isFalse, notConfiguredExitCode, parsePlacement } from "../model/placement";
 
 /** The nodes that run an instance of a clone, and the nodes whose instance is promoted. */
 export interface CloneInstances {
@@ -54,6 +54,15 @@ export function isEarlyAgent({ primitives }: Cib, id: string): boolean {
   return primitive !== undefined && isPackageAgent(primitive) && (service === undefined || hasStagedMark(service));
 }
 
+/** Whether an opt-in cluster has no location constraint on the clone of one of our agents. A stack has agents unasked, and works without them. */
+function isUninvitedAgent(cib: Cib, clone: Clone | undefined): boolean {
+  const primitive = cib.primitives.get(clone?.content ?? "");
+  if (!clone || !primitive || !isPackageAgent(primitive)) return false;
+  const mayAllow = ({ kind, element }: Cib["constraints"][number]): boolean =>
+    kind === "location" && element.attributes.rsc === clone.id;
+  return isFalse(parsePlacement(cib.text).properties["symmetric-cluster"]) && !cib.constraints.some(mayAllow);
+}
+
 /**
  * Waits until the cluster has started all the instances of a clone that it can. Only warns if the clone is stopped on
  * purpose, for example because an operator has disabled it.
@@ -87,6 +96,13 @@ export async function waitForClone(
   }
   if (clone?.meta["clone-max"] === "0" || isEarlyAgent(cib, clone?.content ?? ""))
     return findCloneInstances(status, primitiveIds);
+  if (isUninvitedAgent(cib, clone)) {
+    session.reporter.warn(
+      id,
+      `symmetric-cluster is false, and no location constraint names this agent. It runs only on the nodes where one allows it.`,
+    );
+    return findCloneInstances(status, primitiveIds);
+  }
   const explain = async (current: ClusterStatus) =>
     diagnoseNotStarted(current, cib, primitiveIds, await collectEvidence(session));
   const started = await waitAfterEarlyProbes(session, {

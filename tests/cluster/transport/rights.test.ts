@@ -97,6 +97,13 @@ onLab(oneSuite("bookworm"), "users other than root", (lab) => {
     const node = await smtpStack.serves(lab());
     await smtpStack.unitsAreOff(lab(), [node]);
 
+    // The same stack with its defaults, as an upgrade finds it.
+    const deployed = await configuration(lab());
+    project.writeProgram(`new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask });`);
+    failedWith(await project.preview(), '"healthCheck: false"', "pulumi ALL=(root) NOPASSWD: /usr/bin/python3 -I -");
+    assert.equal(await configuration(lab()), deployed);
+    project.writeProgram(smtpStack.program);
+
     await onEveryNode(lab(), "gpasswd --delete pulumi haclient");
     failedWith(
       await project.refresh(),

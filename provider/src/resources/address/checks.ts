@@ -4,6 +4,7 @@ import type { StartedResources } from "../../await/start";
 import type { Observation } from "../../cluster/observation";
 import { asStrings } from "../../lifecycle/schema";
 import { primitivesDeclared } from "../../manifest/queries";
+import { hasStickiness } from "../../marks/stickiness";
 import {
   isInNetworkNamespace,
   isClusterManagedInterface,
@@ -44,6 +45,11 @@ export async function checkOnNodes(session: ClusterSession, observation: Observa
   const { resourceId, group } = inputs;
   await checkEarlyTakeover(session, { ...observation, cib: withoutDroppedGateMarks(session, observation.cib) }, inputs);
   await previewAddressTakeover(session, observation.cib, inputs);
+  if (inputs.sticky && observation.cib.primitives.has(resourceId) && !hasStickiness(observation.cib, resourceId))
+    session.reporter.previewOnce(
+      resourceId,
+      "this change will give the address a stickiness of 1, so that it stays when another node returns.",
+    );
   await assertOldAddressIsUnused(session, observation, inputs);
   const options = optionsToValidate(observation.cib, toDeclaredPrimitive(inputs));
   // If a cluster resource creates the interface, possibly in this run, the nodes may not have it yet, and the agent

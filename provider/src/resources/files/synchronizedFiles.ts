@@ -1,6 +1,7 @@
 /** The resource type behind `SynchronizedFiles`. */
 import type { z } from "zod";
 import type { SynchronizedFilesArgs, SynchronizedFilesOutputs } from "../../sdk/synchronizedFiles";
+import { PacemakerError } from "../../common/errors";
 import { maxDisruptionSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { filesLifecycle, limitRolloutDisruption, removeFiles, type DeclaredFiles, isServiceStopped } from "./lifecycle";
@@ -57,10 +58,13 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
     return undefined;
   },
   async preflight(request) {
+    const { session, inputs, previous } = request;
+    if (reprobedIds(inputs.activate).length === 0) return lifecycle.preflight?.(request);
     // The rollout of the agents follows at once, makes the same checks, and ends before Postfix is touched.
-    const isRolledOutNext =
-      request.session.pulumi.engine?.isUpdating() && reprobedIds(request.inputs.activate).length > 0;
-    if (!isRolledOutNext) await lifecycle.preflight?.(request);
+    if (session.pulumi.engine?.isUpdating()) return;
+    await lifecycle.preflight?.(request).catch((error: unknown) => {
+      throw previous ? error : refusalWithoutRoot(inputs.resourceId, error);
+    });
   },
   async previewChange(request) {
     await lifecycle.previewChange(request);
@@ -84,6 +88,17 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
     await removeUndeclaredFiles(session, state, state, { files });
   },
 });
+
+/** A preview only warns of missing rights. A stack gets agents unasked, so its preview must stop the update instead. */
+function refusalWithoutRoot(resource: string, error: unknown): unknown {
+  if (!(error instanceof PacemakerError) || error.kind !== "rights") return error;
+  return new PacemakerError(
+    "conflict",
+    `${resource}: the stack installs resource agents on every node, which needs root. Allow that, or set "healthCheck: false" ` +
+      `and "autoDrain: false". Nothing was changed.\n${error.message}`,
+    error.host,
+  );
+}
 
 /** Returns the paths of the user's files that only `previous` has. It is empty if the names are unknown or hidden. */
 function findDroppedPaths({ files }: Properties, declared: readonly Properties[]): string[] {

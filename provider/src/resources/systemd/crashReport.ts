@@ -234,7 +234,7 @@ function warnAboutRemainingFiles(
 ): void {
   session.reporter.warn(
     resource,
-    `the files of reportCrashes could not be removed from ${nodes}. Delete pulumi-pacemaker-${resource}.conf and .sh in ` +
+    `the files of reportCrashes could not be removed from ${nodes}. Delete pulumi-pacemaker-${resource}.conf and its scripts in ` +
       `${units.map(dropInFolder).join(" and ")} there, and run "systemctl daemon-reload".`,
   );
 }
