@@ -73,7 +73,7 @@ exports.Mail = class Mail extends pulumi.ComponentResource {
 `;
 
 const mailProgram = (monitorInterval: string) =>
-  `new (require("@example/mail").Mail)("smtp", { connection, ip, cidrNetmask, monitorInterval: "${monitorInterval}" });`;
+  `new (require("@example/mail").Mail)("smtp", { connection, ip, cidrNetmask, monitorInterval: "${monitorInterval}", healthCheck: false, autoDrain: false });`;
 
 /** Adds the user's package to the node_modules in a folder, and returns the path of that node_modules. */
 function withMailPackage(folder: string): string {

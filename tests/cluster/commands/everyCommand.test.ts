@@ -18,7 +18,9 @@ import { oursIn, remarksOn } from "../../../harness/commands/command";
 
 test("each command works in the folder of a project", async (t) => {
   const lab = await freshLab(t, oneSuite("bookworm"));
-  const project = await makeProject(t, lab, { program: `new pacemaker.SmtpStack("smtp", { ip, cidrNetmask });` });
+  // The cluster's own drain would take the message that "queues" is to find.
+  const program = `new pacemaker.SmtpStack("smtp", { ip, cidrNetmask, healthCheck: false, autoDrain: false });`;
+  const project = await makeProject(t, lab, { program });
   const { plain, secret } = configuredConnection(lab);
   const withoutHostKeys = Object.entries(plain).filter(([path]) => !path.includes("hostKeys"));
   await project.configure(Object.fromEntries(withoutHostKeys), secret);

@@ -39,7 +39,7 @@ onFileCluster(oneSuite("bookworm"), "the simulated scheduler", (lab) => {
     for (const [standby, cases] of Object.entries<Case[]>(all)) {
       await deploy(
         project,
-        program({ standby, listeningPorts: [], healthCheck: {}, meta: { "resource-stickiness": 100 } }),
+        program({ standby, listeningPorts: [], healthCheck: {}, meta: { "resource-stickiness": 1 } }),
       );
       let prepared = "";
       for (const one of cases) {

@@ -39,6 +39,7 @@ new pacemaker.StonithLevel("first-level", {
 
 const smtp = new pacemaker.SmtpStack("smtp", {
   connection, ip, cidrNetmask, monitorInterval: ${pick("30s", "40s")},
+  healthCheck: false, autoDrain: false, meta: { "resource-stickiness": "" },
   postfix: {
     main: { message_size_limit: ${pick(20_000_000, 30_000_000)} },
     maps: { transport: { content: ${pick("example.org discard:one\n", "example.org discard:two\n")} } },

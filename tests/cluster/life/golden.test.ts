@@ -33,9 +33,12 @@ import {
   everywhere,
   freshLabForChecks,
   hangPostfix,
+  masters,
   sh,
   waitForResults,
 } from "../../../harness/postfix/stack";
+import { hasStickiness } from "../../../provider/src/marks/stickiness";
+import { parseCib } from "../../../provider/src/model/cib";
 import { goldens, resourcesOf, stateFor } from "./golden";
 import { newCredentials, type Credentials } from "./golden/credentials";
 import {
@@ -100,6 +103,18 @@ async function assertDestroysEverything(project: Project, recording: Recording) 
   assert.deepEqual(await project.resources(), []);
 }
 
+/** The starts and stops of all but the agents that a stack gets by default. */
+const withoutNewAgents = async (operations: Operations) =>
+  (await operations.words()).filter((words) => !/^start smtp_(check|drain) \S+$/.test(words));
+
+/** Asserts that the stack has the defaults: both tests of the health check, a stickiness, and in cold standby the drain. */
+async function assertHasDefaults(lab: Lab, { program }: Recording) {
+  const text = await cibText(lab);
+  assert.match(text, /name="OCF_CHECK_LEVEL" value="1[12]"/);
+  assert.ok(hasStickiness(parseCib(text), "smtp_ip"));
+  assert.equal((await statuses(lab)).has("smtp_drain"), !program.includes(`standby: "hot"`));
+}
+
 /** @param results what the new agent has to publish */
 async function assertScriptsAreReplaced(
   project: Project,
@@ -118,13 +133,19 @@ async function assertScriptsAreReplaced(
       "create smtp-smtp_check-preferred",
       "delete smtp-smtp_check_agent",
       "update smtp-smtp_check",
+      "update smtp_ip",
+      "update smtp_postfix",
+      ...(recording.program.includes(`standby: "hot"`)
+        ? []
+        : ["create smtp-smtp_drain", "create smtp-smtp_drain-clone"]),
       ...updates,
     ].sort(),
   );
   await onEveryNode(lab, "grep -q on_fail_of_report /etc/systemd/system/postfix*.d/pulumi-pacemaker-smtp_service.sh");
   await sh(lab, "node-01", "crm_resource --wait; attrd_updater --name smtp_check --delete");
   await waitForResults(lab, results);
-  assert.deepEqual(await operations.words(), []);
+  await assertHasDefaults(lab, recording);
+  assert.deepEqual(await withoutNewAgents(operations), []);
   assert.deepEqual((await activity(lab, recording)).processes, before.processes);
 }
 
@@ -195,8 +216,8 @@ async function upgradeAgents(t: TestContext, recording: Recording) {
   succeeded(await project.refresh());
   const assertAdoptable = async () => {
     const { stdout, stderr } = await ours(lab, ["adopt"]);
-    for (const input of [/acceptsMail: true/, /gracePeriod: "10s"/, /autoDrain: true/])
-      assert.match(stdout, input, stdout + stderr);
+    assert.match(stdout, /gracePeriod: "10s"/, stdout + stderr);
+    assert.doesNotMatch(stdout, /(healthCheck|acceptsMail|autoDrain): false/);
   };
 
   await t.test("adopt recognizes the released agents", assertAdoptable);
@@ -210,6 +231,7 @@ async function upgradeAgents(t: TestContext, recording: Recording) {
     assert.deepEqual(await operations.words(), []);
     assert.deepEqual((await activity(lab, recording)).processes, before.processes);
     assert.equal(await whereAre(lab, ["smtp_ip", "smtp_service"]), "node-01");
+    await assertHasDefaults(lab, recording);
   });
 
   await t.test("adopt recognizes the new agents", assertAdoptable);
@@ -310,7 +332,7 @@ async function upgradeInputMarks(t: TestContext, recording: Recording) {
 
 /** For a program that was deployed on an existing cluster. */
 async function upgrade(t: TestContext, recording: Recording, configurationBefore: string) {
-  const lab = await freshLab(t, recording.cluster.suite);
+  const lab = await freshLabForChecks(t, recording.cluster.suite);
   await replaceConfiguration(lab, configurationBefore);
   const original = await effectiveConfiguration(lab);
   await restoreCluster(t, lab, recording);
@@ -318,7 +340,30 @@ async function upgrade(t: TestContext, recording: Recording, configurationBefore
   await whereAre(lab, ["web_ip", "web_service"]);
   const project = await importStack(t, lab, recording);
 
-  await t.test("preview, up and refresh change nothing", () => assertNothingChanges(project, recording));
+  await t.test("the preview names the defaults, and up adds them without a restart", async () => {
+    const before = await masters(lab);
+    const operations = await Operations.watch(lab);
+    const { steps } = succeeded(await project.preview());
+    assert.deepEqual(steps.filter((step) => !step.startsWith("same ")).sort(), [
+      "create smtp-smtp_agents",
+      "create smtp-smtp_check",
+      "create smtp-smtp_check-banned",
+      "create smtp-smtp_check-clone",
+      "create smtp-smtp_check-preferred",
+      "create smtp-smtp_drain",
+      "create smtp-smtp_drain-clone",
+      "update smtp_ip",
+      "update smtp_postfix",
+      "update smtp_service",
+    ]);
+    succeeded(await project.up());
+    await waitForResults(lab, { [await whereAre(lab, ["smtp_ip"])]: "passed" });
+    await assertHasDefaults(lab, recording);
+    assert.deepEqual(await withoutNewAgents(operations), []);
+    assert.deepEqual(await masters(lab), before);
+  });
+
+  await t.test("after that, preview, up and refresh change nothing", () => assertNothingChanges(project, recording));
 
   await t.test("a new group starts the member that has our mark", async () => {
     const { id, group } = waitingMember;
@@ -352,7 +397,7 @@ async function upgradeFormedCluster(t: TestContext, recording: Recording) {
 
   await t.test("adopt recognizes the released health check", async () => {
     const { stdout, stderr } = await ours(lab, ["adopt"]);
-    assert.match(stdout, /healthCheck: \{\}/, stderr);
+    assert.match(stdout, /healthCheck: \{ acceptsMail: false, network: false \}/, stderr);
   });
 
   await t.test("the agent and the script of the crash report are replaced, and nothing restarts", async () => {

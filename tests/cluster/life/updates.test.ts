@@ -208,27 +208,36 @@ test("an SmtpStack that was created with pcs, and the recipes of the manual", as
 
   const node = await smtpStack.serves(lab);
   const master = await processOf(lab, node, unit);
-  const version = await epoch(lab);
+  let version = await epoch(lab);
+  let current = start;
+  /** Deploys the program from which a recipe begins. */
+  const beginWith = async (program: string) => {
+    current = program;
+    project.writeProgram(program);
+    succeeded(await project.up());
+    version = await epoch(lab);
+  };
   const assertUntouched = async () => {
     assert.equal(await epoch(lab), version);
     assert.equal(await processOf(lab, node, unit), master);
   };
-  /** Follows "Give the cluster back", and adopts the stack again with the first program of the page. */
+  /** Follows "Give the cluster back", and adopts the stack again with the program from which the last recipe began. */
   const adoptAgain = async () => {
     succeeded(await project.pulumi(["stack", "rm", "--force", "--yes", "--stack", "test"]));
     succeeded(await project.pulumi(["stack", "init", "test"]));
     await project.configure(plain, secret);
-    project.writeProgram(start);
+    project.writeProgram(current);
     succeeded(await project.up());
     await assertUntouched();
   };
 
-  for (const [heading, expected] of [
-    ["Rename a stack", []],
-    ["Replace SmtpStack by its parts", ["delete smtp"]],
+  for (const [heading, expected, switches] of [
+    ["Rename a stack", [], ""],
+    ["Replace SmtpStack by its parts", ["delete smtp"], "healthCheck: false, autoDrain: false, "],
   ] as const)
     await t.test(`"Give the cluster back" and "${heading}" change nothing in the cluster`, async () => {
       await adoptAgain();
+      if (switches) await beginWith(start.replace("cidrNetmask", `${switches}$&`));
       project.writeProgram(recipe(`## ${heading}`));
       const { steps } = succeeded(await project.up());
       assert.deepEqual(
@@ -240,6 +249,7 @@ test("an SmtpStack that was created with pcs, and the recipes of the manual", as
 
   await t.test('"Add a second address" restarts Postfix once', async () => {
     await adoptAgain();
+    await beginWith(start);
     const operations = await Operations.watch(lab);
     project.writeProgram(recipe("## Add a second address"));
     succeeded(await project.up());
@@ -252,7 +262,7 @@ test("an SmtpStack that was created with pcs, and the recipes of the manual", as
     const { steps } = succeeded(await project.up(["--replace", "**::smtp_ip"]));
     assert.ok(steps.includes("create-replacement smtp_ip"), steps.join(", "));
     assert.deepEqual(await membersOf(lab, "smtp-stack"), ["smtp_ip", "smtp_ip2", "smtp_service"]);
-    assert.doesNotMatch(await configuration(lab), /pulumi-|target-role/);
+    assert.doesNotMatch(await configuration(lab), /(id|name)="pulumi-|target-role/);
     await smtpStack.serves(lab);
   });
 

@@ -1,7 +1,7 @@
 /** States that released versions wrote, and the programs that they belong to. What a lab makes anew is left out of them. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { labConnection } from "../../../../harness/cluster";
+import { labConnection, withOnly } from "../../../../harness/cluster";
 import type { Lab } from "../../../../lab";
 import { credentialStandIns, type Credentials } from "./credentials";
 
@@ -15,8 +15,9 @@ export interface Golden {
   unfinished: readonly string[];
 }
 
+/** This format comes without its cluster, so nothing can be added to its stack, and the defaults are turned off. */
 const everything = `
-new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask });
+new pacemaker.SmtpStack("smtp", { ...${JSON.stringify(withOnly())}, connection, ip, cidrNetmask });
 const address = new pacemaker.FloatingIp("web_ip", {
   connection, group: "web", ip: "192.0.2.31", cidrNetmask: 24, nic: "eth0", monitorInterval: "20s",
   options: { arp_count: 3 }, timeouts: { start: "30s" }, meta: { "migration-threshold": 5 }, adopt: "update",
