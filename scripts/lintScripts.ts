@@ -34,7 +34,7 @@ const layers = [
   ["base"],
   ["postfix", "pacemaker", "network"],
   ["trial", "intake", "delivery", "decision"],
-  ["tasks"],
+  ["tasks", "nexthop"],
   ["check"],
   ["agent", "rollout"],
 ];

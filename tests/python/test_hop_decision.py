@@ -83,15 +83,15 @@ def test_it_stays_if_the_served_node_is_not_better(is_hot, fields):
 
 
 @both_modes
-def test_its_ban_ends_when_it_is_the_last_node_or_is_served_again(is_hot):
-    for end in (lambda: scene.nodes.pop("b"), lambda: scene.set("a", hops=served())):
-        scene = scene_with(is_hot, refused("b"), served("a"))
-        scene.order = "ab"
-        scene.step()
-        scene.move("b", "passed")
-        assert scene.step(5) == "" and scene.nodes["a"].verdict == "banned"
-        end()
-        assert scene.step() == ("passed" if is_hot else "cleared") and scene.nodes["a"].reason == ""
+@pytest.mark.parametrize("end", [lambda scene: scene.nodes.pop("b"), lambda scene: scene.set("a", hops=served())])
+def test_its_ban_ends_when_it_is_the_last_node_or_is_served_again(is_hot, end):
+    scene = scene_with(is_hot, refused("b"), served("a"))
+    scene.order = "ab"
+    scene.step()
+    scene.move("b", "passed")
+    assert scene.step(5) == "" and scene.nodes["a"].verdict == "banned"
+    end(scene)
+    assert scene.step() == ("passed" if is_hot else "cleared") and scene.nodes["a"].reason == ""
 
 
 @both_modes

@@ -117,7 +117,7 @@ def node(monkeypatch, tmp_path):
         return pacing.try_next_hops(str(tmp_path), ["192.0.2.25"], most_seconds)
 
     node.run = run
-    monkeypatch.setenv("HA_RSCTMP", str(tmp_path))
+    monkeypatch.setenv("HA_RSCTMP", str(tmp_path / "agents"))
     monkeypatch.setattr(time, "monotonic", lambda: node.now)
     monkeypatch.setattr(trial, "probe", probe)
     monkeypatch.setattr(pacing, "own_addresses", lambda: {"192.0.2.11"})

@@ -38,6 +38,7 @@ async function awaitStandby(lab: Lab): Promise<void> {
 
 test(`a next hop that refuses a node (${suite})`, async (t) => {
   const lab = await freshLabForChecks(t, suite);
+  await onEveryNode(lab, "rm -rf /run/pulumi-pacemaker-hops");
   const relay = startSelectiveRelay(lab);
   t.after(() => relay.stop());
   const names = lab.nodes.map(({ name }) => name);

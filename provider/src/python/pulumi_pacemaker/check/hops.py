@@ -1,4 +1,4 @@
-"""The sensor of the next hops. It runs beside the monitor, and publishes their answers in a transient node attribute."""
+"""The sensor of the next hops. It runs beside the monitor, and publishes their answers in a node attribute."""
 
 import contextlib
 import json

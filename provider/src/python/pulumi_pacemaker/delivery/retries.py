@@ -10,9 +10,14 @@ from pulumi_pacemaker.pacemaker.ocf import state_folder
 NO_GROUP = 65534
 
 
+def hops_folder() -> Path:
+    """The folder for what a node remembers of its next hops. It outlasts a stop of the agents, but not a reboot."""
+    return state_folder().with_name("pulumi-pacemaker-hops")
+
+
 def request_file(service: str) -> Path:
     """This file is as old as the last request. An automatic drain that has ended before it does not pause."""
-    return state_folder() / f"{service}.retry"
+    return hops_folder() / f"{service}.retry"
 
 
 def retry_now(folder: str, queue: str, service: str) -> None:

@@ -18,6 +18,7 @@ from pulumi_pacemaker.base.cache import stamp_of
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.base.locks import lock
 from pulumi_pacemaker.delivery.hops import parse_next_hop
+from pulumi_pacemaker.delivery.retries import hops_folder
 from pulumi_pacemaker.delivery.stalls import deliveries_in
 from pulumi_pacemaker.nexthop.client import STEP_SECONDS, client_settings
 from pulumi_pacemaker.nexthop.routes import DEFAULTS, Route, digest, routes_of
@@ -31,7 +32,7 @@ from pulumi_pacemaker.nexthop.trial import (
     try_route,
     with_own_interfaces,
 )
-from pulumi_pacemaker.pacemaker import background, ocf
+from pulumi_pacemaker.pacemaker import background
 from pulumi_pacemaker.postfix.configuration import Configuration, read_despite_tables
 from pulumi_pacemaker.postfix.instance import stamp_of_configuration
 from pulumi_pacemaker.postfix.maillog import read_log
@@ -88,7 +89,7 @@ class Hold(NamedTuple):
 
 
 def folder_for(configuration_folder: str) -> Path:
-    return ocf.state_folder() / f"pulumi-pacemaker-hops-{digest(os.path.normpath(configuration_folder))}"
+    return hops_folder() / digest(os.path.normpath(configuration_folder))
 
 
 def files_in(value: str) -> List[str]:
@@ -216,8 +217,10 @@ class Round:
 def try_next_hops(folder: str, floating: Sequence[str], most_seconds: float = PAUSE_SECONDS) -> List[Result]:
     """Tries the routes that are due, or whose result is older than `most_seconds`, and returns the results of all."""
     now, own_folder = time.monotonic(), folder_for(folder)
-    own_folder.mkdir(parents=True, exist_ok=True)
-    own_folder.chmod(0o711)
+    for path in (hops_folder(), own_folder):
+        path.mkdir(0o711, exist_ok=True)
+        # The agents have a stricter umask, and Postfix's user must reach its own folders below.
+        path.chmod(0o711)
     (own_folder / "lock").touch(0o600)
     with (own_folder / "lock").open("rb") as file:
         lock(file, TRIAL_SECONDS + scaled(10))
