@@ -1,9 +1,11 @@
-/** Refuses to take a required service away from a Postfix whose configuration still names it. */
+/** Refuses to take a required service away from a Postfix whose configuration or queued mail still names it. */
 import { nodesRunningService } from "../await/hotStandby";
 import type { Observation } from "../cluster/observation";
 import { PacemakerError } from "../common/errors";
 import { inspectPostfix, findServerUses } from "../lint/collect/collect";
 import { findUsesServedBy } from "../lint/servers/owners";
+import type { ServerUse } from "../lint/servers/uses";
+import { findQueuedFilters } from "../remotePostfix/queuedFilters";
 import { findSystemdUnitName } from "../remotePostfix/strandedMail";
 import { findPostfixStacks } from "../postfix/stacks";
 import type { ClusterSession } from "../session/clusterSession";
@@ -13,7 +15,7 @@ import type { ClusterSession } from "../session/clusterSession";
  *
  * @param leaving the required services that are about to be stopped for good
  * @param staying the members that stay in the group
- * @throws PacemakerError (conflict) if a leaving service listens at an endpoint that a staying Postfix uses.
+ * @throws PacemakerError (conflict) if a leaving service listens at an endpoint that a staying Postfix or its queued mail uses.
  */
 export async function assertNotUsedByPostfix(
   session: ClusterSession,
@@ -29,9 +31,12 @@ export async function assertNotUsedByPostfix(
     const snapshot = await inspectPostfix(session, node, instance);
     if (!snapshot) continue;
     const allUses = await findServerUses(session, node, snapshot.setup);
+    const queued = await findQueuedFilters(session, status, findSystemdUnitName(cib, service.id) ?? "postfix");
     for (const id of leaving) {
       const unit = findSystemdUnitName(cib, id);
-      const uses = unit ? findUsesServedBy(allUses, unit, snapshot.listeners ?? []) : [];
+      const servedAmong = (among: ServerUse[]): ServerUse[] =>
+        unit ? findUsesServedBy(among, unit, snapshot.listeners ?? []) : [];
+      const uses = servedAmong(allUses);
       if (uses.length > 0)
         throw new PacemakerError(
           "conflict",
@@ -39,6 +44,16 @@ export async function assertNotUsedByPostfix(
             `Change that configuration too, or keep "${unit}" in "requires". A setting that is only deleted from the program ` +
             `stays on the nodes: set it to null. ${id} keeps running.`,
         );
+      for (const { node: holder, filter } of queued) {
+        const main = { ...snapshot.setup.main, content_filter: filter };
+        if (servedAmong(await findServerUses(session, node, { ...snapshot.setup, main })).length > 0)
+          throw new PacemakerError(
+            "conflict",
+            `${id} cannot be removed yet, because mail that is queued on ${holder} must still pass this content filter. ` +
+              `Run "pulumi up" again when that mail has left. To deliver it without the filter, run "postsuper -r ALL" ` +
+              `on ${holder} first. ${id} keeps running.`,
+          );
+      }
     }
   }
 }

@@ -43,6 +43,8 @@ function describeFinding({ kind, subject }: TrialFinding): string {
       return `${subject} names a transport that does not exist, so Postfix would defer its mail`;
     case "transport":
       return `${subject} names a transport that does not exist, as before the change, so Postfix defers its mail`;
+    case "removed-filter":
+      return `${subject} is the transport of a content filter that mail must still pass, so Postfix would defer that mail`;
     case "new-jail":
       return `${subject} would resolve no names, because nothing fills its chroot jail`;
     case "jail":
@@ -54,6 +56,14 @@ function describeFinding({ kind, subject }: TrialFinding): string {
     default:
       return `Postfix depends on ${server} that is not responding, and may refuse mail until it responds`;
   }
+}
+
+function remedyFor(findings: readonly TrialFinding[]): string {
+  const has = (wanted: string): boolean => findings.some(({ kind }) => kind === wanted);
+  if (has("new-server")) return `Make the server reachable first, or correct the files. ${requiresAdvice}.`;
+  return has("removed-filter")
+    ? `Keep that service of master.cf, and remove it in a later update, when the filter's mail has left. "postsuper -r ALL" takes the filter off the queued mail.`
+    : "Correct the files.";
 }
 
 export interface TrialOptions {
@@ -86,7 +96,7 @@ export function postfixTrial({ folder, paths, pathsOfOthers, expectation, warn, 
       ...paths,
     ],
     live: pythonCommand("-c", programOf("trial.live", scale), folder),
-    refusing: ["fails", "new-start", "worse", "new-server", "new-transport", "new-jail"],
+    refusing: ["fails", "new-start", "worse", "new-server", "new-transport", "new-jail", "removed-filter"],
     inPreview(finding) {
       // Any resource of the program, also one of another provider, may start the server before the rollout.
       if (finding.kind === "new-server") return { ...finding, kind: "awaited-server" };
@@ -94,10 +104,7 @@ export function postfixTrial({ folder, paths, pathsOfOthers, expectation, warn, 
         ? { ...finding, kind: "awaited" }
         : finding;
     },
-    remedy: (findings) =>
-      findings.some(({ kind }) => kind === "new-server")
-        ? `Make the server reachable first, or correct the files. ${requiresAdvice}.`
-        : "Correct the files.",
+    remedy: remedyFor,
     describe: describeFinding,
     howToSkip: `If the configuration is right as it is, set "trial" to false.`,
     warn,

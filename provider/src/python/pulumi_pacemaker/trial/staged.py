@@ -32,6 +32,7 @@ from pulumi_pacemaker.postfix.servers import Server, is_new, is_same, named_serv
 from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Address, Session
 from pulumi_pacemaker.trial import sandbox
 from pulumi_pacemaker.trial.dependencies import BYPASSES, dependencies_in
+from pulumi_pacemaker.trial.filters import judge_removed_filters
 from pulumi_pacemaker.trial.jail import judge_jails, services_in_empty_jail
 from pulumi_pacemaker.trial.start import begin_start_trial
 from pulumi_pacemaker.trial.throwaway import ThrowawayPostfix, is_fatal
@@ -173,17 +174,18 @@ def run_trial(change: Change, origin: Origin, old_root: str, scratch: str) -> Li
 
 def read_change(expectation: str, folder: str, copy: str, *paths: str) -> Change:
     new = read_configuration(folder, copy, ["alias_database"])
+    expected = Expectation(**json.loads(expectation))
+    expected = expected._replace(seconds=scaled(expected.seconds))
     try:
         old = read_configuration(folder)
+        findings = judge_removed_filters(old, new, expected.serves)
         old_servers, missing_before = named_servers(old), missing_transports(old)
         jailed_before = services_in_empty_jail(old)
     except subprocess.CalledProcessError:
         # The change may be the repair of a configuration that postconf cannot read.
-        old_servers, missing_before, jailed_before = [], set(), set()
+        findings, old_servers, missing_before, jailed_before = [], [], set(), set()
     root = copy[: -len(folder)]
-    expected = Expectation(**json.loads(expectation))
-    expected = expected._replace(seconds=scaled(expected.seconds))
-    findings = judge_transports(missing_transports(new, root), missing_before)
+    findings += judge_transports(missing_transports(new, root), missing_before)
     findings += judge_jails(services_in_empty_jail(new, root), jailed_before)
     return Change(folder, root, list(paths), new, named_servers(new), old_servers, expected, findings)
 
