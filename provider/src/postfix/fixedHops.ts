@@ -61,7 +61,7 @@ export function findFixedHops(
 
 /** Finds `[name]`, and a domain after a transport. The text of an `error:` entry names no next hop. */
 function hopsIn(route: string): FixedHop[] {
-  const text = route.replace(/\b(error|retry|discard):[^}]*/g, "").toLowerCase();
+  const text = route.replace(/\b(error|retry|discard|local|virtual):[^}]*/g, "").toLowerCase();
   const hosts = text.matchAll(/(?<=^|[\s,:={])\[([\w.-]*[a-z][\w.-]*?)\.?\]/g);
   const domains = text.matchAll(/(?:^\s*|:)((?:[\w-]+\.)+[a-z][\w-]*|(?<=:)[a-z][\w-]*)(?=(?::\d+)?(?:[\s,}]|$))/g);
   return [
