@@ -16,6 +16,8 @@ export interface SettingsOfNode {
   readonly declaredPaths: readonly string[];
   /** Whether the node has the self-signed certificate of Debian's package ssl-cert. */
   readonly hasSnakeoil: boolean;
+  /** False if the caller writes no files, and so can add no setting that needs the tables. Default true. */
+  readonly mayHaveTables?: boolean;
 }
 
 interface AddedSetting {
@@ -101,6 +103,7 @@ export function planAdditions(node: SettingsOfNode): Additions {
   const descriptions: string[] = [];
   let needsTables = false;
   for (const { purpose, values, rivals, isPossible, usesTables } of listAddedSettings(node.folder)) {
+    if (usesTables && node.mayHaveTables === false) continue;
     const entries = Object.entries(values);
     const hasRival = rivals.some((name) => isSet(name) || options.includes(name));
     const isPresent = usesTables && entries.every(([name, value]) => main.get(name) === value);

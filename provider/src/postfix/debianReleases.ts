@@ -63,10 +63,26 @@ function isTlsOfDebian12(name: string, older: PostfixSetup, newer: PostfixSetup)
   );
 }
 
+/**
+ * Debian's package also sets these if it finds ssl-cert, and this package does not when it turns TLS on. They have no effect
+ * on mail while no certificate is verified.
+ */
+function isUnusedTlsValue(name: string, { main, master }: PostfixSetup): boolean {
+  const installed = { ...installedTlsValues, smtp_tls_CAfile: caBundle } as Record<string, string | undefined>;
+  return (
+    /^smtp_tls_(CApath|CAfile|session_cache_database)$/.test(name) &&
+    [undefined, installed[name]].includes(main[name]) &&
+    main.smtp_tls_security_level === "may" &&
+    !main.smtp_tls_policy_maps &&
+    !Object.values(master).some((line) => line.includes("smtp_tls_"))
+  );
+}
+
 export function isParameterOfReleases(name: string, a: PostfixSetup, b: PostfixSetup): boolean {
   return (
     [a, b].every(({ main }) => installedValues[name]?.includes(main[name])) ||
     (["smtp_tls_CApath", "smtp_tls_CAfile"].includes(name) && [a, b].every(trustsSystemAuthorities)) ||
+    [a, b].every((setup) => isUnusedTlsValue(name, setup)) ||
     isTlsOfDebian12(name, a, b) ||
     isTlsOfDebian12(name, b, a)
   );

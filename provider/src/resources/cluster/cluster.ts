@@ -13,11 +13,13 @@ import { findReportedAddressFault } from "../../model/hostReport";
 import { convergeCluster, UnfinishedClusterError } from "../../operations/formation/converge";
 import { destroyCluster } from "../../operations/formation/destroy";
 import { describeOpenings } from "../../operations/formation/firewall";
+import { describePostfixSettings } from "../../operations/formation/postfixSettings";
 import { prepareChange, type Preparation } from "../../operations/formation/prepare";
 import { needsRecovery, planRecovery } from "../../operations/formation/recover";
 import { refreshCluster } from "../../operations/formation/refresh";
 import { describeSafeguards } from "../../operations/formation/safeguards";
 import {
+  answeringNodes,
   findBlockingFailure,
   surveyCluster,
   type ClusterRequest,
@@ -85,7 +87,7 @@ export const cluster = define<Properties>()({
       return session.reporter.warn(clusterName, `the machines will be checked when they answer: ${failure.message}`);
     const actions = needsRecovery(survey)
       ? await describeRecovery(survey)
-      : describeChange(survey, await prepareChange(survey));
+      : await describeChange(survey, await prepareChange(survey));
     for (const action of actions) session.reporter.preview(clusterName, `this change will ${action}.`);
   },
 
@@ -168,11 +170,13 @@ async function describeRecovery(survey: Survey): Promise<string[]> {
 }
 
 /** Returns the ends of sentences that start with "this change will". */
-function describeChange({ spec, conf, record }: Survey, { nodes, steps, installs, firewalls }: Preparation): string[] {
+async function describeChange(survey: Survey, { nodes, steps, installs, firewalls }: Preparation): Promise<string[]> {
+  const { spec, conf, record } = survey;
   const listed = nodes.map(({ name, addresses }) => `${name} (${addresses.join(", ")})`).join(", ");
   const watchdog = declaredWatchdog(spec);
   return [
     ...[...installs].map(([{ host }, packages]) => `install ${packages.join(", ")} on ${host.address}`),
+    ...(await describePostfixSettings(survey, answeringNodes(survey, nodes).values(), installs)),
     ...describeSafeguards(firewalls.safeguards),
     ...describeOpenings(firewalls),
     ...(conf ? [] : [`form a cluster of ${listed}`]),
