@@ -211,6 +211,7 @@ stop)
     withdraw '' _grade _reason _alerts _findings _network _hops
     [ ! -e "$state/$resource.gatekeeper" ] || withdraw _gate
     timeout 10 nft delete table inet "pulumi-pacemaker-$resource-source" 2>/dev/null
+    [ ! -e "$state/$resource.temporary" ] || will_return || (action=release && run_modules)
   elif ! is_failover; then
     run_modules
   fi
@@ -222,6 +223,11 @@ stop)
   done
   shift
   rm -f "$@"
+  ;;
+prepare)
+  # Postfix's unit runs this before each start. A failover waits for Python only if some node is outdated.
+  AGENT_SECONDS=10
+  ! cib_has "/cib/configuration/nodes//nvpair[starts-with(@name, 'pulumi-outdated-')]" || run_modules
   ;;
 validate-all) ;;
 meta-data) metadata ;;

@@ -83,6 +83,11 @@ def main() -> None:
     syslog.openlog(resource, 0, syslog.LOG_DAEMON)
 
     def act() -> None:
+        if action in ("prepare", "release"):
+            from pulumi_pacemaker.check import outdated
+
+            getattr(outdated, action)(resource)
+            return
         module = module_of(os.environ.get("OCF_RESKEY_task", ""))
         if action == "monitor":
             monitor_and_stay(resource, module)

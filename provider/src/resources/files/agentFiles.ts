@@ -1,4 +1,5 @@
 /** What `SynchronizedFiles` does differently for the files of our agents. */
+import { systemctl } from "../../cluster/systemd/inspect";
 import { deleteFilesOnAllNodes } from "../../files/delete";
 import { inspectFilesOnAllNodes } from "../../files/inspect";
 import type { NodeRollout } from "../../files/nodeRollout";
@@ -12,11 +13,19 @@ import {
 } from "../../postfix/agent/files";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** Returns the command that probes those agents again that the cluster has, and whose launcher a node has just got. */
+/**
+ * Returns the command that probes those agents again that the cluster has, and whose launcher a node has just got. systemd
+ * must learn of a new drop-in only if the stack runs already, because Pacemaker reloads it before a first start.
+ */
 export function reprobesOn({ at, paths }: NodeRollout, ids: readonly string[]): string[][] {
   const isNew = (path: string): boolean => paths.includes(path) || at.inspection.files[path]?.isUnfinished === true;
   const due = ids.filter((id) => at.resources.some((one) => one.id === id) && isNew(launcherPath(id)));
-  return due.length > 0 ? [reprobeCommand(due)] : [];
+  const hasNewDropIn = paths.some((path) => path.startsWith("/etc/systemd/"));
+  const isInUse = at.resources.some((one) => ids.includes(one.id));
+  return [
+    ...(hasNewDropIn && isInUse ? [[systemctl, "daemon-reload"]] : []),
+    ...(due.length > 0 ? [reprobeCommand(due)] : []),
+  ];
 }
 
 /**

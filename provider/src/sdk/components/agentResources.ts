@@ -1,4 +1,5 @@
 /** Declares the files and the clones of the OCF agents that an SmtpStack installs. */
+import { posix } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { hotStandbyCloneId } from "../../model/hotStandby";
 import { stackAgentId, type StackAgentTask } from "../../model/stackAgents";
@@ -8,6 +9,8 @@ import {
   agentFolders,
   graceCheckPath,
   reprobeCommand,
+  startHookFiles,
+  type AgentIds,
   type DrainSettings,
 } from "../../postfix/agent/files";
 import { Clone, type CloneArgs } from "../clone";
@@ -54,14 +57,20 @@ export function declareAgentFiles(
   if (agents.length === 0) return undefined;
   const ids = pulumi.output({ check, service });
   const id = typeof check === "string" && typeof service === "string" ? agentFilesId({ check, service }) : undefined;
+  const { unit } = args;
+  const hooksOf = (given: AgentIds & { unit: string | undefined }) =>
+    healthCheck ? startHookFiles(given, given.unit) : {};
   const inputs = {
     connection,
     resourceId: id ?? ids.apply(agentFilesId),
     // As one secret, the files take one line of a diff. Otherwise each takes six, and its content is hidden anyway.
-    files: deriveFromReferences({ check, service, drain }, (given) =>
-      pulumi.secret(agentFiles(given, { hasGrace, drain: given.drain })),
+    files: deriveFromReferences({ check, service, drain, unit }, (given) =>
+      pulumi.secret({ ...agentFiles(given, { hasGrace, drain: given.drain }), ...hooksOf(given) }),
     ),
-    folders: agentFolders,
+    folders: deriveFromReferences({ check, service, unit }, (given) => [
+      ...agentFolders,
+      ...Object.keys(hooksOf(given)).map((path) => posix.dirname(path)),
+    ]),
     ...(hasGrace && { check: ids.apply((given) => ["/bin/sh", `{${graceCheckPath(given)}}`]) }),
     activate: pulumi.all(agents).apply(reprobeCommand),
     removeOnDelete: true,

@@ -4,7 +4,7 @@ import time
 from typing import List, Tuple
 
 from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.check import alerts, comparison, hops, recovery, replicas, unblock
+from pulumi_pacemaker.check import alerts, comparison, hops, outdated, recovery, replicas, unblock
 from pulumi_pacemaker.check.attempts import Attempts
 from pulumi_pacemaker.check.gatekeeping import Gatekeeping, Orders
 from pulumi_pacemaker.check.notes import Notes
@@ -50,6 +50,7 @@ class Monitor:
         try:
             decision = self.stepper.step(lambda facts: self.sense(facts)._replace(crashed=self.crashed()))
             error = self.watching.keep_up(self.stepper.brief)
+            outdated.monitor(self.check, self.stepper.status, self.node, self.cache)
             decision = self.test(decision)
             error = self.gatekeeping.keep_up(self.orders(decision) if self.settings.has_gate else None) or error
             if self.settings.tests_intake and decision.memory.evidence.state is State.PASSED:

@@ -5,7 +5,7 @@ from functools import lru_cache, partial
 from typing import FrozenSet, Tuple
 
 from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.check import comparison, hops
+from pulumi_pacemaker.check import comparison, hops, outdated
 from pulumi_pacemaker.check.brief import Brief, read_brief
 from pulumi_pacemaker.decision.facts import Facts, Node, Settings
 from pulumi_pacemaker.decision.grades import read_grade
@@ -29,8 +29,6 @@ def read_facts(status: cluster.Status, check: str, node: str, settings: Settings
     service, address, cib = settings.service, settings.address, status.cib
     brief = read_brief(status, check, service, node)
     reports = brief.reports() if settings.tests_network else {}
-    # files/placement.ts writes this rule.
-    marks = cib.findall(f".//rsc_location[@id='pulumi-current-{address}']//expression[@operation='not_defined']")
     missing = f".//lrm_resource[@id='{check}']/lrm_rsc_op[@rc-code='{OCF_NOT_INSTALLED}']"
     without_agent = {one.get("uname") for one in cib.findall("status/node_state") if one.findall(missing)}
 
@@ -48,7 +46,7 @@ def read_facts(status: cluster.Status, check: str, node: str, settings: Settings
             runs_postfix=name in status.running,
             runs_check=name in status.checked,
             lacks_agent=name in without_agent - status.checked,
-            is_outdated=any(one.get("attribute") in permanent for one in marks),
+            is_outdated=bool(outdated.reasons_of(cib, address, name)),
             hops=hops.read_answers(attributes.get(hops.attribute_of(check), "")),
         )
 

@@ -4,6 +4,7 @@ Each follows a comment that repeats it, so a line that somebody has changed stay
 same pattern.
 """
 
+import contextlib
 import glob
 import os
 import re
@@ -66,6 +67,10 @@ def replace_main(folder: str, text: str) -> None:
         os.fchmod(file.fileno(), stat.S_IMODE(status.st_mode))
         # Postfix waits until a file that was just written is a second old.
         os.utime(file.fileno(), ns=(status.st_atime_ns, status.st_mtime_ns))
+        # These are the SELinux label, and the mark of a rollout.
+        with contextlib.suppress(OSError):
+            for name in os.listxattr(path):
+                os.setxattr(file.fileno(), name, os.getxattr(path, name))
         os.fsync(file.fileno())
     os.replace(copy, path)
 
