@@ -40,7 +40,8 @@ export interface PostfixMapArgs {
 
 /**
  * The part of Postfix's configuration that is managed on every node. What is not named here stays as it is on each
- * node.
+ * node. Unless the program or the node says otherwise, the package adds the TLS level "may", and delivery status filters
+ * that keep mail queued if a fixed next hop refuses the node.
  */
 export interface PostfixArgs {
   /**

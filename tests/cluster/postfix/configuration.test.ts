@@ -119,7 +119,7 @@ test(`the Postfix configuration of a cold standby (${suite})`, async (t) => {
         lab,
         `postmap -s ${table}
         cd /etc/postfix; stat -c '%a %U %G' smtpd-key.pem smtpd-cert.pem sasl_passwd sasl_passwd.*db
-        ls -A | grep -c pacemaker || true
+        ls -A | grep -v refusals | grep -c pacemaker || true
         postconf -Mx | grep ^submission
         postconf -n | grep ^relayhost
         postconf -x | grep '^relayhost '`,
