@@ -54,11 +54,11 @@ def test_a_missing_own_address_is_kept_until_it_has_been_absent_for_long_with_a_
         monkeypatch.setattr(time, "monotonic", lambda: seconds)
         return sending.remember_own(notes, Interfaces(entries, with_carrier), [HELD.ip]).get(HELD.ip)
 
-    assert at(0, [OWN, HELD], ["eth1"]) == OWN.ip
-    assert at(1000, [HELD], []) == OWN.ip
-    assert at(1299, [HELD], ["eth1"]) == OWN.ip
+    assert at(0, [OWN, HELD], ["eth1"]) == OWN.cidr()
+    assert at(1000, [HELD], []) == OWN.cidr()
+    assert at(1299, [HELD], ["eth1"]) == OWN.cidr()
     assert at(1300, [HELD], ["eth1"]) is None
-    assert at(1301, [HELD, OWN._replace(ip="198.51.100.9")], ["eth1"]) == "198.51.100.9"
+    assert at(1301, [HELD, OWN._replace(ip="198.51.100.9")], ["eth1"]) == "198.51.100.9/24"
 
 
 @pytest.mark.parametrize(

@@ -44,7 +44,7 @@ def remember_own(notes: Notes, interfaces: sources.Interfaces, floating: List[st
     for address in floating:
         entry = sources.own_entry(interfaces.entries, address, floating)
         if entry:
-            known[address] = [entry.ip, entry.interface, now]
+            known[address] = [entry.cidr(), entry.interface, now]
         elif address in earlier:
             own, interface, since = earlier[address]
             since = since if interface in interfaces.with_carrier else now

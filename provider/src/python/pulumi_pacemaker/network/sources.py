@@ -5,6 +5,7 @@ added again. For IPv6 it prefers the newest address.
 """
 
 import contextlib
+import ipaddress
 import socket
 from typing import Any, Collection, Dict, List, NamedTuple, Optional
 
@@ -84,12 +85,18 @@ def unbound_parity() -> Optional[int]:
 
 
 def source_table(own_addresses: Dict[str, str], uid: int, parity: int) -> str:
-    """Gives a user's new connection the own address, where the kernel has chosen the floating address of that key."""
+    """Gives a user's new connection the own address, where the kernel has chosen the floating address of that key.
+
+    Each own address has the length of its prefix.
+    """
     unbound = f'oifname != "lo" meta skuid {uid} tcp flags & (syn | ack) == syn tcp sport & 1 == {parity}'
-    rules = [
-        "{0} saddr {1} {2} snat {0} to {3}".format("ip6" if ":" in own else "ip", address, unbound, own)
-        for address, own in sorted(own_addresses.items())
-    ]
+    rules = []
+    for address, cidr in sorted(own_addresses.items()):
+        own = ipaddress.ip_interface(cidr)
+        family = "ip6" if own.version == 6 else "ip"
+        # While the own IPv6 address is tested for duplicates, a node without the floating one takes a link-local one.
+        matches = [address, f"fe80::/10 ip6 daddr {own.network}"] if own.version == 6 else [address]
+        rules += [f"{family} saddr {one} {unbound} snat {family} to {own.ip}" for one in matches]
     # The first translation of a connection counts, and an operator's own rules have the priority 100.
     return "\n".join(["chain source { type nat hook postrouting priority 110;", *rules, "}"])
 
