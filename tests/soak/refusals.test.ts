@@ -13,7 +13,7 @@ describe("the plan of the rounds of refusals", () => {
       for (const half of [rounds.slice(0, 10), rounds.slice(10)]) {
         assert.equal(new Set(half.map(({ standby }) => standby)).size, 1);
         const drawn = half.flatMap(({ steps }) => steps.map((step) => (step.kind === "refusal" ? step.of : step.kind)));
-        assert.deepEqual(new Set(drawn), new Set(["node", "login", "blip", "move", "power cut"]));
+        assert.deepEqual(new Set(drawn), new Set(["node", "login", "wait", "blip", "move", "power cut"]));
         assert.ok(half.some(({ recipientReply }) => recipientReply));
       }
     }

@@ -30,6 +30,7 @@ export type Target = "the active node" | "the passive node" | "both nodes";
 export type Step =
   | ({ readonly kind: "refusal"; readonly of: keyof typeof refusals; readonly target: Target } & Reply)
   | { readonly kind: "blip"; readonly target: Target; readonly milliseconds: number }
+  | { readonly kind: "wait"; readonly seconds: number }
   | { readonly kind: "move" | "power cut" };
 
 export interface Round {
@@ -45,11 +46,20 @@ export interface Round {
 const roundsPerStandby = 10;
 const targets: readonly Target[] = ["the active node", "the passive node", "both nodes"];
 
+/** Within this time, the health check finds out that a next hop refuses the active node. */
+const longRefusalSeconds = 45;
+
 function drawRefusal(seed: number, index: number): Step[] {
-  const of = fromDeck(seed, "refused", ["node", "node", "node", "login", undefined] as const, index);
-  if (!of) return [];
+  const drawn = fromDeck(seed, "refused", ["node", "node", "long", "login", undefined] as const, index);
+  if (!drawn) return [];
   const random = new Random(seed, "refusal", index);
-  return [{ kind: "refusal", of, target: random.pick(targets), ...random.pick<Reply>(refusals[of]) }];
+  const of = drawn === "long" ? random.pick(["node", "login"] as const) : drawn;
+  const refusal = { kind: "refusal", of, ...random.pick<Reply>(refusals[of]) } as const;
+  if (drawn !== "long") return [{ ...refusal, target: random.pick(targets) }];
+  return [
+    { ...refusal, target: "the active node" },
+    { kind: "wait", seconds: longRefusalSeconds },
+  ];
 }
 
 export function drawRound(seed: number, number: number, allowed: readonly Standby[] = standbys): Round {
@@ -81,6 +91,7 @@ export function drawRound(seed: number, number: number, allowed: readonly Standb
 
 function describeStep(step: Step): string {
   if (step.kind === "refusal") return `"${step.reply}" at ${step.command} for ${step.target}`;
+  if (step.kind === "wait") return `a wait of ${step.seconds} s`;
   return step.kind === "blip" ? `a blip of ${step.milliseconds} ms on ${step.target}` : `a ${step.kind}`;
 }
 

@@ -1,4 +1,5 @@
 /** Runs one round: refusals, blips and moves under numbered mail. The soak repairs only what it has broken. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { eventually, onEveryNode, whereAre } from "../../../harness/cluster";
 import { awaitIdle, pollUntil } from "../../../harness/intake/stack";
 import { otherNodes, sh } from "../../../harness/postfix/stack";
@@ -51,6 +52,8 @@ async function perform({ lab, hops, rules, repairs }: Scene, step: Step): Promis
     await hops.apply([{ ...step, sources: ownAddressesOf(lab, nodes[step.target]) }, ...rules]);
   } else if (step.kind === "blip") {
     await blip(lab, nodes[step.target], step.milliseconds);
+  } else if (step.kind === "wait") {
+    await sleep(step.seconds * 1000);
   } else if (step.kind === "move") {
     await sh(lab, passive, `crm_resource --ban --resource smtp_ip --node ${active}`);
     await awaitMove().finally(() => sh(lab, passive, "crm_resource --clear --resource smtp_ip"));
