@@ -68,7 +68,7 @@ test(`a drain gives no message up (${suite})`, async (t) => {
     assert.deepEqual(await missingAfter(relay, [messageId], 60_000), []);
   });
 
-  await t.test("a refusal keeps mail queued whatever master.cf says, and only a person returns it", async (t) => {
+  await t.test("a refusal keeps mail queued whatever master.cf says, unless it concerns the recipient", async (t) => {
     const node = await passiveNode();
     const sink = (reply: string) =>
       sh(
@@ -91,6 +91,21 @@ test(`a drain gives no message up (${suite})`, async (t) => {
     await sink("550 5.1.1 No such user");
     await warning(/No such user/);
     assert.equal(await drainByHand(node), `${node}: 0 delivered, 1 returned to the sender, 0 left.\n`);
+
+    await sh(
+      lab,
+      node,
+      "sed -i 's/ -osoft_bounce=no .*//' /etc/postfix/master.cf; rm -f /run/resource-agents/smtp_drain.ended",
+    );
+    await handIn(lab, node, "unknown@dest.test");
+    const log = await eventually(
+      "the attempt",
+      () => sh(lab, node, "journalctl -o cat | grep 'unknown@.* status='"),
+      120,
+    );
+    assert.match(log, /status=bounced .*550 5\.1\.1/);
+    // This drain would deliver the next test's message with the present configuration.
+    await eventually("the drain to end", () => sh(lab, node, "! systemctl is-active pulumi-pacemaker-drain"));
   });
 
   await t.test("the drain has the sandbox of Postfix's unit", async () => {

@@ -1,5 +1,6 @@
 /** The tables that keep refused mail, as the real postmap of Debian 12 and 13 reads them. */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -16,6 +17,20 @@ const { kept, returned } = JSON.parse(cases) as Record<"kept" | "returned", stri
 const from = (server: string, reasons: readonly string[]) => reasons.map((one) => `5.7.1 host ${server} ${one}`);
 const notFound = (name: string) =>
   `5.4.4 Host or domain name not found. Name service error for name=${name} type=A: Host not found`;
+
+test("a drain leaves only a refused recipient to the node's own filter", needsRoot, async (t) => {
+  const { sh, exec } = await newInstallation(t, "bookworm", "node-01");
+  const code = "from pulumi_pacemaker.postfix.returns import recipient_table; print(recipient_table())";
+  const cwd = join(__dirname, "../../../provider/src/python");
+  await sh("cat >/etc/postfix/recipients", execFileSync("python3", ["-Bc", code], { cwd, encoding: "utf8" }));
+  const statuses = [...from("hop.example.org[192.0.2.1]", [...kept, ...returned]), notFound("dest.test")];
+  const { stdout } = await exec(["postmap", "-fq", "-", "regexp:/etc/postfix/recipients"], `${statuses.join("\n")}\n`);
+  const recipients = returned.filter((one) => one.endsWith("RCPT TO command)"));
+  assert.deepEqual(
+    statuses.filter((one) => !stdout.includes(`${one}\t4${one.slice(1)}\n`)),
+    from("hop.example.org[192.0.2.1]", recipients),
+  );
+});
 
 for (const suite of ["bookworm", "trixie"] as const)
   test(`only what a fixed next hop refuses because of the node is kept (${suite})`, needsRoot, async (t) => {

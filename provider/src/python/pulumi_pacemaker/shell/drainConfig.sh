@@ -102,6 +102,21 @@ forbidReturns() {
   for one in $(servicesRunning 'o?qmgr'); do
     edit -P "$one/maximal_queue_lifetime=100d" "$one/bounce_queue_lifetime=100d"
   done
+  # Only tasks/drain.py sets this variable.
+  [ -z "${RECIPIENT_TABLE-}" ] || returnForRecipients "$RECIPIENT_TABLE"
+}
+
+# Takes a table that makes every other failure temporary, and lets the SMTP clients return mail for a refused recipient.
+# qmgr has the notices sent. A client that master.cf gives settings of its own for this goes on keeping all mail.
+returnForRecipients() {
+  [ "$(declared -hx soft_bounce)" = no ] || return 0
+  table=$FOLDER/pulumi-pacemaker-recipients
+  printf '%s\n' "$1" >"$table"
+  edit -e "smtp_delivery_status_filter=regexp:$table, $(declared -h smtp_delivery_status_filter)"
+  for one in $(servicesRunning 'smtp|o?qmgr'); do
+    printf '%s\n' "$overrides" | grep -qF -e "$one/soft_bounce " -e "$one/smtp_delivery_status_filter " ||
+      edit -P "$one/soft_bounce=no"
+  done
 }
 
 # Removes every transport that can write to a mailbox, whichever table selects it. A flush would undo defer_transports.

@@ -17,6 +17,7 @@ from pulumi_pacemaker.delivery import retries
 from pulumi_pacemaker.pacemaker import cluster, ocf, ties
 from pulumi_pacemaker.postfix import instance, queued
 from pulumi_pacemaker.postfix.configuration import seconds_of
+from pulumi_pacemaker.postfix.returns import recipient_table
 
 # Postfix's pickup looks at the maildrop queue this often.
 PICKUP_SECONDS = 60
@@ -85,6 +86,12 @@ def unknown_member(status: cluster.Status, service: str, known: List[str]) -> Op
     return next((one for one in ids[: ids.index(service)] if one not in known), None) if members else None
 
 
+def is_outdated(status: cluster.Status, node: str) -> bool:
+    """Old routes may lead to a server that does not know the recipient."""
+    nodes = [one for one in status.cib.findall("configuration/nodes/node") if one.get("uname") == node]
+    return any(pair.get("name", "").startswith("pulumi-outdated-") for one in nodes for pair in one.iter("nvpair"))
+
+
 def deliver(resource: str) -> None:
     """Runs a drain until Postfix has tried each message that is due."""
     service, declared = ocf.option("service"), settings()
@@ -104,7 +111,8 @@ def deliver(resource: str) -> None:
         library = shell_library("instance.sh", "drainUnits.sh", "drainConfig.sh", "drain.sh")
         script = "\n".join([declared["preamble"], library, 'startAutomatically "$@"'])
         argv = ["sh", "-c", script, "drain", *filter(None, needed)]
-        environment = dict(os.environ, STORAGE=storage, SUPERVISOR=supervisor_of(resource))
+        table = "" if is_outdated(status, ocf.option("CRM_meta_on_node")) else recipient_table()
+        environment = dict(os.environ, STORAGE=storage, SUPERVISOR=supervisor_of(resource), RECIPIENT_TABLE=table)
         output = subprocess.run(argv, stdout=subprocess.PIPE, env=environment)
         outcome = (output.stdout.decode("utf-8", "replace").splitlines() or [""])[-1]
         if outcome != "started":
