@@ -66,6 +66,9 @@ async function runExample(t: TestContext, lab: Lab): Promise<void> {
   assert.match(output, /no resource will start yet/);
   assert.match(await banner(lab), /^220 node-0\d/);
   await assertNodes(lab, namesOf(1, 2));
+  // Debian starts pcsd when it installs it.
+  const starts = "journalctl --output cat --unit pulumi-pacemaker-ports --unit pcsd | grep -m1 '^Start'";
+  assert.match(await shell(lab, "node-02", starts), /ports of the cluster/);
 
   succeeded(await project.destroy());
   await onEveryNode(

@@ -149,7 +149,8 @@ test(`the nodes of a Cluster change (${suite})`, async (t) => {
 
   await t.test("a node leaves without a missed greeting", async () => {
     await change([1, 4], rebuilt);
-    await shell(lab, "node-02", "test ! -e /etc/corosync/corosync.conf");
+    await shell(lab, "node-02", "test ! -e /etc/corosync/corosync.conf; test ! -e /var/lib/pulumi-pacemaker/ports");
+    assert.doesNotMatch(await shell(lab, "node-02", "pcs status pcsd node-01 2>&1 || :"), /Online/);
   });
 
   await t.test("the active node leaves only without queued mail, and if its resources can move", async () => {

@@ -5,6 +5,7 @@ import { startNode, stopNode, type Lab } from "../../../lab";
 import { eventually, freshMachines, nothingChanged, onEveryNode, oneSuite, succeeded } from "../../../harness/cluster";
 import { installPackage } from "../../../harness/cluster/packages";
 import { ours } from "../../../harness/commands/command";
+import { blockOf } from "../../../harness/commands/manual";
 import {
   assertNodes,
   clusterProgram,
@@ -51,6 +52,16 @@ test(`the safeguards of a Cluster (${suite})`, async (t) => {
   const fromOutside = (address = first) => reachablePorts(lab, "node-03", address, ports);
   const awaitRules = (node = "node-01") =>
     eventually("the rules", () => shell(lab, node, "nft list table inet pulumi_pacemaker_ports | grep drop"));
+  async function bootAgain(node: string): Promise<void> {
+    await stopNode(lab, node);
+    await startNode(lab, node);
+    await eventually(
+      "the node's cluster",
+      () => shell(lab, node, "crm_mon -1 | grep 'Online: .*node-01 node-02'"),
+      180,
+    );
+    await eventually("both nodes", () => assertNodes(lab, namesOf(1, 2)).then(() => true), 180);
+  }
   await shell(lab, "node-01", "nft add table inet theirs");
   const project = await projectOf(t, lab, programOf([1, 2]));
   succeeded(await project.up([], long));
@@ -77,9 +88,7 @@ test(`the safeguards of a Cluster (${suite})`, async (t) => {
   });
 
   await t.test("after a boot, they are loaded before pcsd and corosync start", async () => {
-    await stopNode(lab, "node-02");
-    await startNode(lab, "node-02");
-    await eventually("both nodes", () => assertNodes(lab, namesOf(1, 2)).then(() => true), 180);
+    await bootAgain("node-02");
     await eventually("pcsd", () => shell(lab, "node-02", "systemctl is-active pcsd"), 120);
     const timeOf = async (unit: string, event: string) =>
       Number(await shell(lab, "node-02", `systemctl show --value -p ${event}TimestampMonotonic ${unit}`));
@@ -135,31 +144,49 @@ test(`the safeguards of a Cluster (${suite})`, async (t) => {
     nothingChanged(await project.up(["--refresh"]));
   });
 
-  await t.test("a new node is admitted, and is logged out and shut out after its removal", async () => {
-    project.writeProgram(programOf([1, 2]));
-    succeeded(await project.up([], long));
-    project.writeProgram(programOf([1, 2, 3]));
-    succeeded(await project.up([], long));
-    assert.equal((await shell(lab, "node-03", "pcs status pcsd")).match(/Online/g)?.length, 3);
-    await awaitRules("node-03");
-    const knownHosts = await shell(lab, "node-03", "cat /var/lib/pcsd/known-hosts");
-    assert.equal(await answerTo(lab, knownHosts), "200");
+  await t.test(
+    "a new node is admitted, and is logged out and shut out although it is dead at its removal",
+    async () => {
+      project.writeProgram(programOf([1, 2]));
+      succeeded(await project.up([], long));
+      project.writeProgram(programOf([1, 2, 3]));
+      succeeded(await project.up([], long));
+      assert.equal((await shell(lab, "node-03", "pcs status pcsd")).match(/Online/g)?.length, 3);
+      await awaitRules("node-03");
+      const knownHosts = await shell(lab, "node-03", "cat /var/lib/pcsd/known-hosts");
+      assert.equal(await answerTo(lab, knownHosts), "200");
 
-    project.writeProgram(programOf([1, 2]));
-    succeeded(await project.up([], long));
-    assert.equal(await answerTo(lab, knownHosts), "401");
-    assert.deepEqual(await fromOutside(), ["ssh"]);
-    for (const node of namesOf(1, 2))
-      assert.equal((await shell(lab, node, "pcs status pcsd")).match(/Online/g)?.length, 2);
+      await stopNode(lab, "node-03");
+      await eventually("node-03 to be offline", () => shell(lab, "node-01", "crm_mon -1 | grep 'OFFLINE: .*node-03'"));
+      project.writeProgram(programOf([1, 2]));
+      succeeded(await project.up([], long));
+      assert.equal(await answerTo(lab, knownHosts), "401");
+      await startNode(lab, "node-03");
+      assert.deepEqual(await fromOutside(), ["ssh"]);
+      for (const node of namesOf(1, 2))
+        assert.equal((await shell(lab, node, "pcs status pcsd")).match(/Online/g)?.length, 2);
+    },
+  );
+
+  await t.test("the manual's commands remove the rules from that machine", async () => {
+    await eventually("the unit", () => shell(lab, "node-03", "systemctl is-active pulumi-pacemaker-ports"), 120);
+    await shell(lab, "node-03", blockOf("docs/cluster/nodes.md", "Closed ports", 1));
+    assert.doesNotMatch(await shell(lab, "node-03", "nft list tables"), /pulumi_pacemaker_ports/);
+  });
+
+  await t.test("the cluster starts although the rules cannot be loaded", async () => {
+    await shell(lab, "node-02", "echo nonsense >/var/lib/pulumi-pacemaker/ports/rules.nft; sync");
+    await bootAgain("node-02");
+    assert.notEqual(await shell(lab, "node-02", "systemctl is-active pulumi-pacemaker-ports || :"), "active\n");
   });
 
   await t.test("a destroy leaves neither rules nor exclusions", async () => {
     succeeded(await project.destroy([], long));
     const left = await onEveryNode(
-      lab,
+      { ...lab, nodes: lab.nodes.slice(0, 2) },
       `set +e; nft list tables | grep pulumi; ls -d ${exclusions} /var/lib/pulumi-pacemaker/ports /var/lib/pcsd/known-hosts 2>/dev/null
       find /etc/systemd/system -name 'pulumi-pacemaker-ports*'; pgrep -f 'keep[R]ules' || :`,
     );
-    assert.deepEqual(Object.values(left), ["", "", ""]);
+    assert.deepEqual(Object.values(left), ["", ""]);
   });
 });
