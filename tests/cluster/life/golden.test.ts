@@ -425,6 +425,31 @@ async function upgradeFormedCluster(t: TestContext, recording: Recording) {
   });
 }
 
+/** For a relay without quorum on a Cluster, whose state has a password of main.cf in plain text. */
+async function upgradeRelay(t: TestContext, recording: Recording) {
+  const { suite, nodes } = recording.cluster;
+  const lab = await freshMachines(t, suite, "installed", Object.keys(nodes).length);
+  const credentials = newCredentials();
+  await restoreFormedCluster(lab, recording, credentials);
+  assert.equal(await whereAre(lab, ["smtp_ip"]), "node-01");
+  const project = await importStack(t, lab, recording, { credentials, ownProcesses: true });
+  assert.match(await project.exportText(false), /recorded-password/);
+
+  await t.test("one up encrypts the password and closes the ports, and nothing restarts", async () => {
+    const before = await activity(lab, recording);
+    const operations = await Operations.watch(lab);
+    succeeded(await project.up(["--refresh"]));
+    assert.deepEqual(await operations.words(), []);
+    assert.deepEqual((await activity(lab, recording)).processes, before.processes);
+    assert.doesNotMatch(await project.exportText(false), /recorded-password/);
+    await onEveryNode(lab, "nft list table inet pulumi_pacemaker_ports");
+    assert.equal(await sh(lab, "node-02", "postmap -q info@example.org /etc/postfix/virtual"), "root@localhost\n");
+  });
+
+  await t.test("after that, preview, up and refresh change nothing", () => assertNothingChanges(project, recording));
+  await t.test("destroy removes everything", () => assertDestroysEverything(project, recording));
+}
+
 onFileCluster(oneSuite("trixie"), "a state of format 1", (lab) => {
   for (const golden of goldens)
     test(`${golden.name}: loads, is what its program says, and can be destroyed`, async (t) => {
@@ -450,6 +475,7 @@ for (const recording of recordings.map(readRecording)) {
   // A recorded cluster has the units and files of one Debian release.
   for (const suite of onlyOn(cluster.suite))
     test(`an upgrade from ${name} takes over the running cluster (${suite})`, (t) => {
+      if (recording.program.includes("waitForQuorum:")) return upgradeRelay(t, recording);
       if (configurationBefore === undefined) return upgradeFormedCluster(t, recording);
       if (recording.configuration.includes("pulumi-outdated-")) return upgradeMarks(t, recording);
       if (recording.program.includes("waitForFencing:")) return upgradeInputMarks(t, recording);

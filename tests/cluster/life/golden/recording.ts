@@ -28,6 +28,7 @@ export const recordings: readonly string[] = [
   "format-7",
   "format-8",
   "format-9",
+  "format-10",
 ];
 
 /** A member whose group the recorded program does not declare. It keeps the mark `pulumi-staged` in the CIB. */
