@@ -37,10 +37,12 @@ export function resourceSpec(types: Types, { type, description, inputs, outputs 
     );
   const given = withMonitorsInput(declared);
   const own = checker.getPropertiesOfType(outputs);
-  // As an input it has the better words, and the type is the same, unless the output extends the input.
+  // As an input it has the better words, and the type is the same, unless the output extends the input and says how.
   const isExtended = (name: string) =>
     resourceTypeFor(type).type.declaredInputs !== undefined &&
-    own.some((one) => one.name === name && checker.getTypeOfSymbol(one).flags & TypeFlags.Object);
+    own.some(
+      (one) => one.name === name && checker.getTypeOfSymbol(one).flags & TypeFlags.Object && described(checker, one),
+    );
   const isInput = (name: string) => name in schemas && !isExtended(name);
   const shown = [
     ...given

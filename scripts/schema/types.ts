@@ -259,7 +259,7 @@ function isWhole(schema: unknown): boolean {
 function defaultOf(schema: unknown): { default?: unknown } {
   if (!(schema instanceof z.ZodDefault)) return {};
   const { defaultValue } = schema.def;
-  return typeof defaultValue === "object" ? {} : { default: defaultValue };
+  return typeof defaultValue === "object" || defaultValue === "" ? {} : { default: defaultValue };
 }
 
 /** What a type without a name is called: after the interface or the type that has it, and its names there. */

@@ -37,9 +37,8 @@ describe("node attributes", () => {
   });
 
   test("are set without passing a secret as a command line argument", () => {
-    const isSecret = (name: string) => name === "token";
     const given = (node: string, value: string) =>
-      planNodeSettings(cib, { ...declared, node, isSecret, attributes: { token: value } }).commands;
+      planNodeSettings(cib, { ...declared, node, attributes: { token: value } }).commands;
     const [command] = given("b", "canary");
     assert.equal(
       command?.join(" "),

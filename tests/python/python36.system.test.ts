@@ -135,7 +135,7 @@ for (const user of ["root", "pulumi"])
 
     const activate = [["sh", "-c", "echo übel; exit 3"]];
     const seen = { [path]: looked.files[path]!.sha256! };
-    assert.deepEqual(await commitFiles(who, "node-01", { files, paths, activate, seen, ended: [] }), [
+    assert.deepEqual(await commitFiles(who, "node-01", { files, paths, activate, seen, ended: [], all: paths }), [
       { argv: activate[0], code: 3, words: "übel" },
     ]);
     await finishFiles(who, paths);

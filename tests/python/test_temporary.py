@@ -15,7 +15,7 @@ REASONS = json.loads((Path(__file__).parents[1] / "agreement/refusals.json").rea
 
 
 @pytest.fixture
-def main(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+def main(tmp_path, monkeypatch):
     """No master runs on this queue, so nothing is reloaded."""
     monkeypatch.setenv("HA_RSCTMP", str(tmp_path))
     monkeypatch.setattr(temporary, "LOCK_FILE", str(tmp_path / "lock"))

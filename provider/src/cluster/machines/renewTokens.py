@@ -1,5 +1,6 @@
-# Replaces the tokens of pcs on one node. The argument is pcsd's folder. stdin is JSON: "tokens" has the new token of each
-# node, "node" is the name of this one, and "removed" lists the nodes to forget. It adds no login that the node did not have.
+# Replaces the tokens of pcs on one node. The argument is pcsd's folder. stdin is JSON: "tokens" has the new token of
+# each node, "node" is the name of this one, and "removed" lists the nodes to forget. It adds no login that the node
+# did not have.
 import json
 import os
 import sys

@@ -22,10 +22,11 @@ seconds=$((${OCF_RESKEY_CRM_meta_timeout:-60000} / 1000))
 export AGENT_SECONDS=$((seconds > 30 ? seconds - 15 : (seconds + 1) / 2))
 export AGENT_OPERATION="${OCF_RESKEY_CRM_meta_interval-}/$seconds/${OCF_CHECK_LEVEL-}/${DRAIN_SETTINGS-}"
 
+# The argument is an action other than the one that Pacemaker has called.
 run_modules() {
   # Pacemaker cancels a monitor by killing its process group, which timeout would leave without --foreground.
   [ -s "${package:?}" ] &&
-    LC_ALL=C.UTF-8 timeout --foreground -s KILL "$AGENT_SECONDS" "$(find_python)" -IS "$package" "$resource" "$action"
+    LC_ALL=C.UTF-8 timeout --foreground -s KILL "$AGENT_SECONDS" "$(find_python)" -IS "$package" "$resource" "${1:-$action}"
 }
 
 # Sets "born" to the start time of a process. Fails if it has ended.
@@ -211,7 +212,7 @@ stop)
     withdraw '' _grade _reason _alerts _findings _network _hops
     [ ! -e "$state/$resource.gatekeeper" ] || withdraw _gate
     timeout 10 nft delete table inet "pulumi-pacemaker-$resource-source" 2>/dev/null
-    [ ! -e "$state/$resource.temporary" ] || will_return || (action=release && run_modules)
+    [ ! -e "$state/$resource.temporary" ] || will_return || run_modules release
   elif ! is_failover; then
     run_modules
   fi

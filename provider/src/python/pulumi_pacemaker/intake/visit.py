@@ -6,8 +6,8 @@ import subprocess
 import time
 from typing import Any, Dict, List, NamedTuple, Optional
 
-from pulumi_pacemaker.base.owners import output_of
 from pulumi_pacemaker.base.findings import quotable
+from pulumi_pacemaker.base.owners import output_of
 from pulumi_pacemaker.intake.parts import Defect, Inspection, reverse_lookup_part
 from pulumi_pacemaker.intake.recipients import recipients
 from pulumi_pacemaker.intake.silence import Waiting, explain_silence
