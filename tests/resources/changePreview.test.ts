@@ -167,7 +167,7 @@ describe("the preview of a change", () => {
   });
 });
 
-test("keeps only the program's constraints on a service that leaves hot standby", async () => {
+test("keeps the program's constraints and an operator's on a service that leaves hot standby", async () => {
   const { cluster, connection } = newCluster();
   for (const { units } of cluster.nodes) units.set("nginx", {});
   const common = { connection, monitorInterval: "30s", group: "web" };
@@ -185,9 +185,10 @@ test("keeps only the program's constraints on a service that leaves hot standby"
   await resourceGroup.diff("web", { ...outs, connection: later }, { ...olds, standby: undefined });
   const commands = cluster.lookedAt.flat();
   const at = (words: string) => commands.findIndex((one) => one.endsWith(words));
-  assert.ok(at(ban("own", "s")) >= 0, commands.join("\n"));
-  assert.ok(at(ban("own", "s")) < at("resource unclone s"));
-  assert.equal(at(ban("theirs", "s")), -1);
+  for (const id of ["own", "theirs"]) {
+    assert.ok(at(ban(id, "s")) >= 0, commands.join("\n"));
+    assert.ok(at(ban(id, "s")) < at("resource unclone s"));
+  }
 });
 
 describe("the preview of a change that will be refused", () => {

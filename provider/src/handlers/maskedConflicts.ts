@@ -1,4 +1,5 @@
 /** Keeps the values that only the program knows to be secret out of a refusal. The plans hide those that look secret. */
+import { hasTooManyJumpHosts } from "../common/jumpHostLimit";
 import { maskSecrets } from "../common/secretSet";
 import { nestedTexts } from "../common/texts";
 import { sessionIfKnown } from "../lifecycle/context";
@@ -11,6 +12,8 @@ const quotedInputs = ["properties", "values", "meta", "attributes"];
 
 /** Masks each secret among those entries, and the value that the cluster has under the same name. */
 export function maskConflict(deployment: Deployment, properties: Properties, text: string): string {
+  // Such inputs are too deep to be searched, and their refusal quotes nothing.
+  if (hasTooManyJumpHosts(properties.connection)) return text;
   const known = new Set(deployment.secrets.list());
   const entries = nestedTexts(properties).filter(
     ({ path, text: value }) => quotedInputs.includes(path.at(-2) ?? "") && known.has(value),

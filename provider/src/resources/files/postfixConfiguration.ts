@@ -201,7 +201,7 @@ const inspectionCommands = (instance: string, folder: string): string[][] => [
   ["/usr/sbin/postfix", "-c", folder, "status"],
   findPostfixServiceCommand(instance),
   effectiveSettingsCommand(folder),
-  ["/bin/sh", "-c", 'test -s "$1" && test -s "$2"', "ssl-cert", debian.placeholder.certificate, debian.placeholder.key],
+  ["/bin/sh", "-c", 'test -s "$1" && test -s "$2"', "sh", debian.placeholder.certificate, debian.placeholder.key],
 ];
 
 function declareChange(session: ClusterSession, inputs: Inputs, previous?: Inputs): DeclaredFiles {
