@@ -15,11 +15,15 @@ import {
   succeeded,
 } from "../../../harness/cluster";
 import { ours } from "../../../harness/commands/command";
-import { linesBelow } from "./runbook";
 import { drill, drillLeftovers, otherNodes, sh } from "../../../harness/postfix/stack";
 
 // Debian 12 is the harder case: its unit names no main process, and its systemd can damage the command of a timer.
 const suite = oneSuite("bookworm");
+
+/** `reportCrashes` would do this too, but then the monitor would not be what finds a killed master. */
+const nameMainProcess = `mkdir -p /etc/systemd/system/postfix@-.service.d
+printf '[Service]\\nPIDFile=/var/spool/postfix/pid/master.pid\\n' >/etc/systemd/system/postfix@-.service.d/main-process.conf
+systemctl daemon-reload`;
 
 const program = (stickiness: number) => `
 const common = { connection, group: "smtp-stack" };
@@ -31,7 +35,7 @@ new pacemaker.ResourceGroup("smtp-stack", {
 
 test(`drills and moves of a cold standby (${suite})`, async (t) => {
   const lab = await freshLab(t, suite);
-  if (suite === "bookworm") await onEveryNode(lab, linesBelow("### A killed master on Debian 12"));
+  if (suite === "bookworm") await onEveryNode(lab, nameMainProcess);
   const project = await makeProject(t, lab, { program: program(1000) });
   succeeded(await project.up());
   const deployed = await configuration(lab);

@@ -109,7 +109,7 @@ test(`gracePeriod (${suite})`, async (t) => {
   await makeSticky(lab);
   const relay = await startRelay(lab);
   t.after(() => relay.stop());
-  const plain = { ...deliveryInputs("cold"), gracePeriod: undefined, autoDrain: undefined, strandedMail: "leave" };
+  const plain = { ...deliveryInputs("cold"), gracePeriod: undefined, autoDrain: false, strandedMail: "leave" };
   const graceful = { ...plain, gracePeriod: "8s", autoDrain: true };
   const project = await makeProject(t, lab, { program: program(plain) });
   const up = async (text: string) => {

@@ -63,7 +63,7 @@ test(`the health check of a cold standby (${suite})`, async (t) => {
   const setStandby = (value: string) =>
     sh(lab, first, others.map((node) => `crm_attribute --node ${node} --name standby --update ${value}`).join("\n"));
 
-  await t.test("without it, explain reports a hung Postfix, and lint recommends the check", async () => {
+  await t.test("without it, explain reports a hung Postfix", async () => {
     await hangPostfix(lab, first);
     const explained = await ours(lab, ["explain", "--json"]);
     await sh(lab, first, `systemctl kill --signal=CONT ${unit}`);

@@ -22,9 +22,12 @@ LIMIT_SECONDS = 1800
 FOREIGN = re.compile(
     r"/(proc|sys|dev(?!/shm))(/|$)|/dev/shm/qb-|/var/(log|cache|lib/(pacemaker|corosync|pcsd|postfix|systemd))(/|$)"
     r"|/var/spool/postfix/|/run/(user|log/|crm|sshd|motd|systemd/(?!system/|transient/))"
+    r"|/run/pulumi-pacemaker-hops/\w+/trial-\w+/(queue/|data(/|$))"
 )
 # systemd and Postfix's daemons read these. Nothing locks them.
-PUBLISHED = re.compile(r"/run/systemd/|/run/pulumi-pacemaker-drain")
+PUBLISHED = re.compile(r"/run/systemd/|/run/pulumi-pacemaker-(drain|hops/\w+/trial-\w+(/queue)?$)")
+# The daemons of a trial of the next hops pass through these. The lock and the record in them must stay closed.
+PASSAGES = re.compile(r"/run/pulumi-pacemaker-hops(/\w+)?$")
 
 
 def walk(path: str) -> Iterator[str]:
@@ -91,7 +94,7 @@ class Watch:
                 self.refuse(path, os.W_OK, "write")
                 if path.startswith(VOLATILE) and not PUBLISHED.match(path):
                     self.refuse(path, os.R_OK, "lock")
-                    if os.path.isdir(path):
+                    if os.path.isdir(path) and not PASSAGES.match(path):
                         self.refuse(path, os.X_OK, "enter")
 
     def look_at_processes(self) -> None:

@@ -57,7 +57,7 @@ export async function assertClosedToLocalUsers(project: Project, awaitRest: () =
   for (const part of [
     /cluster\.lock$/,
     /^\/tmp\/pacemaker-\w+\/requests$/,
-    /^\/run\/pulumi-pacemaker-\w+\/.*\/main\.cf$/,
+    /^\/run\/pulumi-pacemaker-(?!hops\/)\w+\/.*\/main\.cf$/,
     /smtp_check\.decision$/,
     /smtp_check\.gatekeeper$/,
     /smtp_grace\.started$/,
