@@ -25,7 +25,7 @@ export async function measureMoves({ lab, rounds, figures, cleanUp, say }: Intak
   const benchmark = (standby: Standby, isGraceful: boolean): Benchmark => ({
     name: `${standby}, ${isGraceful ? "with" : "without"} gracePeriod`,
     async run() {
-      const plain = isGraceful ? {} : { gracePeriod: undefined, autoDrain: undefined };
+      const plain = isGraceful ? {} : { gracePeriod: undefined, autoDrain: false };
       const inputs = { ...deliveryInputs(standby), ...plain, strandedMail: "leave" };
       const measured = await stack.with(inputs, () => measureAll(lab, standby, isGraceful));
       const entries = Object.entries(measured) as [MoveMeasure, number][];

@@ -24,6 +24,7 @@ export async function setUpSite(t: TestContext, lab: Lab, say: Log): Promise<Sit
   const site: Site = { lab, guide, bmcs, say, relay: await startRelay(lab), accounted: new Set() };
   t.after(() => Promise.all([bmcs.stop(), site.relay.stop()]));
   await guide.makeProject();
+  await guide.trustHostKeys();
   await guide.run(guide.configuration());
   assert.match(await guide.run(guide.section("Deploy").join("")), /^PACEMAKER OK/m);
   say("the relay is deployed");

@@ -19,6 +19,9 @@ import { awkwardSetup, canary, postfixServers } from "./postfixServers";
 
 const [original, blank] = ["node-01", "node-02"];
 
+/** The package adds these to every Postfix that has none. */
+const statusFilters = ["lmtp_delivery_status_filter", "smtp_delivery_status_filter"];
+
 const program = (trial: boolean): string => `import * as pacemaker from "pulumi-pacemaker";
 import { postfix } from "./postfix";
 
@@ -67,7 +70,7 @@ for (const suite of bothSuites("bookworm"))
     const adopt = (...args: string[]) => oursIn(project, ["adopt", "--postfix", lab.hosts[0]!, ...args]);
     const read = (name: string): string => readFileSync(join(project.dir, name), "utf8");
 
-    for (const { title, setup, needs = "", trial = false, probes, differences, listed } of postfixServers)
+    for (const { title, setup, needs = "", trial = false, probes, differences, added = [], listed } of postfixServers)
       await t.test(title, async (t) => {
         await reset(lab);
         await onEveryNode(lab, needs);
@@ -99,7 +102,7 @@ for (const suite of bothSuites("bookworm"))
         const names = Object.keys({ ...before, ...after }).sort();
         assert.deepEqual(
           names.filter((name) => before[name] !== after[name]),
-          changed,
+          [...changed, ...statusFilters, ...added].sort(),
         );
         assert.deepEqual(await settingsOf(lab, original), after);
         for (const node of [blank, original]) assert.deepEqual(await probe(lab, node, probes), probes, node);

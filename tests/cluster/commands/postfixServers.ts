@@ -12,6 +12,8 @@ export interface PostfixServer {
   readonly probes: Readonly<Record<string, string>>;
   /** The parameters and services that differ from the original, because `adopt` lists them. */
   readonly differences: readonly string[];
+  /** The parameters that the package adds, besides its status filters, because the server does not set them. */
+  readonly added?: readonly string[];
   readonly listed: readonly RegExp[];
 }
 
@@ -154,7 +156,9 @@ smtpd_recipent_limit = 10`,
     "postconf -h myhostname | cut -d . -f 1": "node-01",
   },
   differences: ["myhostname", "mynetworks"],
+  added: ["smtp_tls_security_level"],
   listed: [
+    /^- smtp_tls_security_level: The server does not set it\. The package adds "may"/m,
     /^- smtpd_recipent_limit: It is left out/m,
     /^- \/etc\/lists\/staff: It becomes \/etc\/postfix\/lists-staff/m,
   ],

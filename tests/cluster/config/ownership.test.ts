@@ -33,7 +33,7 @@ const handOverCommands = ({ output }: Outcome) => [...new Set(output.match(/crm_
 onFileCluster(oneSuite("trixie"), "the owner of an object", (lab) => {
   test("a second stack with the same program changes and deletes nothing, until the objects are handed over", async (t) => {
     const program = (inputs = "") =>
-      mail(`standby: "hot", healthCheck: {}, ${inputs}`) +
+      mail(`standby: "hot", healthCheck: { acceptsMail: false }, ${inputs}`) +
       defaults +
       declare("ClusterProperties", "limits", { properties: { "migration-limit": 5 } });
     const first = await makeProject(t, lab(), { name: "first", program: program() });

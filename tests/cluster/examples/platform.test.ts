@@ -113,13 +113,14 @@ test("a team's component, from its package to the nightly check", async (t) => {
   await t.test("the nightly check fails after changes by hand, and changes nothing", async () => {
     const state = async (): Promise<string> => succeeded(await inLab("pulumi stack export --stack production")).stdout;
     const before = await state();
-    const stickiness = (value: number): Promise<string> =>
+    const stickiness = (value: string): Promise<string> =>
       onNode(lab, "node-01", "pcs", "resource", "meta", "smtp_ip", `resource-stickiness=${value}`);
-    await stickiness(7);
+    // The default stickiness yields to any other value, so only its removal is drift.
+    await stickiness("");
     const version = await epoch(lab);
     failedWith(await inLab(nightly), "no changes were expected", /smtp_ip update/);
     assert.equal(await epoch(lab), version);
-    await stickiness(100);
+    await stickiness("+01");
 
     await onNode(lab, "node-02", "postconf", "-e", "myhostname=other.example.org");
     failedWith(await inLab(nightly), "no changes were expected", /smtp_postfix update/);

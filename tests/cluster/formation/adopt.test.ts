@@ -13,6 +13,7 @@ import {
   oneSuite,
   succeeded,
   whereAre,
+  withOnly,
 } from "../../../harness/cluster";
 import { oursIn } from "../../../harness/commands/command";
 import { removeDefaultClusters, startEmptyCluster } from "../../../harness/formation/byHand";
@@ -49,12 +50,12 @@ const waitForVotes = (lab: Lab, node: string, count: number) =>
 
 const device = `quorumDevice: { connection: { ...login, hosts: ["192.0.2.13"] } }`;
 
-/** The adopted cluster with a mail service. */
+/** The adopted cluster with a mail service that has no stickiness of its own. */
 const programOf = (numbers: number[], inputs: string, token = 4000): string =>
   clusterProgram(
     hostsOf(...numbers),
     `adopt: "update", totem: { token: ${token} }, ${inputs}`,
-    `new pacemaker.SmtpStack("smtp", { connection: cluster.connection, ip, cidrNetmask });`,
+    `new pacemaker.SmtpStack("smtp", { ...${JSON.stringify(withOnly())}, connection: cluster.connection, ip, cidrNetmask });`,
   );
 
 const suite = oneSuite("trixie");

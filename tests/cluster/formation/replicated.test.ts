@@ -35,6 +35,8 @@ for (const suite of onlyOn(recording.cluster.suite))
       assert.deepEqual(steps.filter((step) => !/^(same|refresh|update) /.test(step)).sort(), [
         "create smtp-smtp_agents",
         "create smtp-smtp_check-preferred",
+        "create smtp-smtp_drain",
+        "create smtp-smtp_drain-clone",
         "delete smtp-smtp_check_agent",
       ]);
       assert.equal(await processes(), before);
