@@ -194,6 +194,13 @@ def test_a_next_hop_for_the_own_domain_is_no_fault_unless_it_has_relayed_before(
     assert found == [("partly", False), ("served", False), ("partly", True)]
 
 
+def test_a_next_hop_that_knows_neither_recipient_has_served_the_node(node):
+    found = []
+    for node.reply in (lambda _: ACCEPTED, lambda _: said("550 5.1.1 User unknown")):
+        found += [(one.outcome, one.is_certain) for one in node.run()]
+    assert found == [("served", False)] * 2
+
+
 @pytest.mark.parametrize("host", ["127.0.0.1", "192.0.2.11", "192.0.2.25"])
 def test_a_server_of_the_stack_is_not_tried(node, host):
     node.main = {"relayhost": f"[{host}]:10024"}

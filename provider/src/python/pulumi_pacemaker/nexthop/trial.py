@@ -112,7 +112,8 @@ def try_route(folder: Path, route: Route, settings: Dict[str, str], deadline: fl
         return judge(probe(folder, route, settings, recipient, deadline), settings, route.service.program)
 
     first = ask(route.recipients[0])
-    if route.recipients[1:] and first.reason.endswith("(in reply to RCPT TO command)") and not first.has_failed_login:
+    refuses_recipient = first.outcome == REFUSED and first.reason.endswith("(in reply to RCPT TO command)")
+    if route.recipients[1:] and refuses_recipient and not first.has_failed_login:
         second = ask(route.recipients[1])
         first = first._replace(has_failed_login=second.has_failed_login)
         return first._replace(outcome=PARTLY, is_certain=False) if second.outcome == SERVED else first
