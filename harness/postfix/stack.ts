@@ -85,11 +85,10 @@ export async function checkGivesUp(lab: Lab, node: string): Promise<void> {
 export const blockCheck = `nft 'add table inet block; add chain inet block in { type filter hook input priority 0; }; add rule inet block in ip saddr 127.0.0.1 tcp dport 25 drop'`;
 export const unblockCheck = "nft delete table inet block 2>/dev/null || :";
 
-/** The record of the tried next hops is left out. It limits the logins of the commands too, and so lasts until a reboot. */
 export const installedFiles = (lab: Lab) =>
   onEveryNode(
     lab,
-    `find /usr/lib/ocf /run/resource-agents -name 'pulumi-pacemaker-hops-*' -prune -o \\( -path '*pulumi-pacemaker*' -o -name 'smtp_*' \\) -print
+    `find /usr/lib/ocf /run/resource-agents -path '*pulumi-pacemaker*' -o -name 'smtp_*'
     find /etc/systemd/system -path '/etc/systemd/system/postfix*.d*'`,
   );
 

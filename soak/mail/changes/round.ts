@@ -29,10 +29,11 @@ async function mailFlows(clients: Clients, hops: Hops): Promise<void> {
   await eventually("ten new messages to reach a next hop", look, deliverySeconds);
 }
 
+/** Postfix makes a queue file executable once it is complete. A power cut can leave one that was never accepted. */
 export async function hasQueuedMail(lab: Lab): Promise<boolean> {
   const files = await onEveryNode(
     lab,
-    "cd /var/spool/postfix; find maildrop incoming active deferred hold -type f || :",
+    "cd /var/spool/postfix; find maildrop incoming active deferred hold -type f -perm -u+x || :",
   );
   return Object.values(files).join("") !== "";
 }
