@@ -36,6 +36,19 @@ export function hidesStickiness(cib: Cib, id: string): boolean {
   return hasMarkedStickiness(primitive) && (isInGroup(cib, primitive) || isInDefaults(cib));
 }
 
+/** Whether nobody has set a stickiness, and the mark does not hold all resources that could move to a new node. */
+export function mayRebalance(cib: Cib): boolean {
+  if (cib.text.replaceAll(`name="${stickiness}" value="${markedStickiness}"`, "").includes(`name="${stickiness}"`))
+    return false;
+  const isMarked = (id: string): boolean => hasMarkedStickiness(cib.primitives.get(id));
+  return [...cib.primitives.values()].some(
+    ({ id, agent, group, isAlone }) =>
+      (isAlone || group !== undefined) &&
+      !agent.startsWith("ocf:pulumi-pacemaker:") &&
+      !(cib.groups.get(group ?? "")?.members ?? [id]).some(isMarked),
+  );
+}
+
 function write(cib: Cib, id: string, value: string): PcsCommand[] {
   const primitive = cib.primitives.get(id);
   const values = { [stickiness]: value };

@@ -2,6 +2,7 @@
 import { observe } from "../../cluster/cibReader";
 import { runAction, type Machine } from "../../cluster/machines/scripts";
 import { PacemakerError } from "../../common/errors";
+import { mayRebalance } from "../../marks/stickiness";
 import type { AddressFault } from "../../model/corosync/addressFaults";
 import { CorosyncConf } from "../../model/corosync/conf";
 import { declaredOptions } from "../../model/corosync/options";
@@ -219,11 +220,7 @@ async function planExisting(
   await checkGateChange(survey.session, observation.cib, managesSbd(survey) && !spec.watchdog);
   warnOfMissingFencing(survey, observation, steps);
   await checkLeavingNodes(survey, session, observation, steps);
-  const mayRebalance =
-    joining.length > 0 &&
-    observation.cib.primitives.size > 0 &&
-    !observation.cib.text.includes('name="resource-stickiness"');
-  if (mayRebalance)
+  if (joining.length > 0 && mayRebalance(observation.cib))
     survey.session.reporter.warn(
       spec.clusterName,
       `no resource-stickiness is set, so Pacemaker may move running resources to the new node. To prevent that, first ` +
