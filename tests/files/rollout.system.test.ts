@@ -8,6 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { inspectFilesOnAllNodes } from "../../provider/src/files/inspect";
 import type { NodeRollout } from "../../provider/src/files/nodeRollout";
 import { runCensored } from "../../provider/src/files/script";
+import { temporarySettings } from "../../provider/src/postfix/temporarySettings";
 import { PacemakerError } from "../../provider/src/common/errors";
 import {
   filesLifecycle,
@@ -98,6 +99,23 @@ test("keeps and reports a change that someone else makes during the rollout", as
   });
   assert.equal(readFileSync(path, "utf8"), "theirs\n");
   assert.deepEqual(readdirSync(folder), ["a.conf"]);
+});
+
+test("goes on if a node only adds or removes its temporary settings during the rollout", async (t) => {
+  const temporary = "# pulumi-pacemaker, while this node is outdated: soft_bounce = yes\nsoft_bounce = yes\n";
+  const roll = async (before: string, meanwhile: string) => {
+    const { path } = newFile(t, before);
+    const declared = edited(newCluster({ "192.0.2.11": execHere }), "web", path, () => {
+      writeFileSync(path, meanwhile);
+      return "ours\n";
+    });
+    await apply({ ...declared, temporaryLines: temporarySettings });
+    return readFileSync(path, "utf8");
+  };
+  assert.equal(await roll("old\n", `old\n${temporary}`), "ours\n");
+  assert.equal(await roll("old", `old\n${temporary}`), "ours\n");
+  assert.equal(await roll(`old\n${temporary}`, "old\n"), "ours\n");
+  await assert.rejects(roll("old\n", `old\n${temporary}theirs\n`), /modified during this operation/);
 });
 
 test("the error of a failed activation command contains no secret from the new or the old file", async (t) => {

@@ -604,8 +604,15 @@ def keep_type(old, new, folder):
 
 def refuse_changed():
     """What somebody has written since the look is not in the staged files, and would be lost."""
+    temporary = request.get("temporary", {"texts": {}})
+    request["texts"] = list(temporary["texts"])
+
+    def lasting(text):
+        return re.sub(temporary["lines"], "", text, flags=re.MULTILINE).rstrip("\n")
+
     for path, digest in request["seen"].items():
-        if look_at(path).get("sha256") != digest:
+        now = look_at(path)
+        if now.get("sha256") != digest and not ("text" in now and lasting(now["text"]) == lasting(temporary["texts"][path])):
             raise Problem("changed", path)
 
 

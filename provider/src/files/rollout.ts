@@ -70,6 +70,11 @@ export interface Rollout {
   readonly trial?: Trial | undefined;
   readonly observer?: RolloutObserver;
   /**
+   * A pattern of the lines that a node adds to the inspected texts for a time, and restores by itself. If they come or go
+   * during the rollout, that is no concurrent edit.
+   */
+  readonly temporaryLines?: string;
+  /**
    * Runs when all checks have passed, before any file is replaced.
    *
    * @throws PacemakerError if no file may be replaced.
@@ -137,7 +142,7 @@ export async function rollOut(
   upToDate: readonly NodeRollout[] = [],
   lostDuringCleanup: readonly string[] = [],
 ): Promise<readonly string[]> {
-  const { resource, trial, watchedCluster, observer } = rollout;
+  const { resource, trial, watchedCluster, observer, temporaryLines } = rollout;
   const reports = await stageOnAllNodes(rollout, nodes, false);
   try {
     validateActivations(rollout, nodes, reports);
@@ -159,6 +164,7 @@ export async function rollOut(
     const failed = await commitFiles(node.at.target, node.at.node, {
       files: node.files,
       seen: inspectedDigests(node),
+      temporary: temporaryLines ? { lines: temporaryLines, texts: inspectedTexts(node) } : undefined,
       paths: node.paths,
       activate: activation.argv,
       hold: activation.hold,
@@ -260,6 +266,9 @@ function inspectedDigests({ at, files, paths }: NodeRollout) {
       .map(({ path }) => [path, at.inspection.files[path]?.sha256 ?? null]),
   );
 }
+
+const inspectedTexts = ({ at, paths }: NodeRollout): Record<string, string | undefined> =>
+  Object.fromEntries(paths.map((path) => [path, at.inspection.files[path]?.text]));
 
 /** A node on which files may have been replaced, and which a rollback must restore. */
 interface UpdatedNode {

@@ -124,6 +124,9 @@ export interface CommitRequest extends ActivateRequest {
    * since.
    */
   readonly seen: Readonly<Record<string, string | null>>;
+  /** A file may differ from its text at inspection in the lines that match this pattern. */
+  readonly temporary?:
+    { readonly lines: string; readonly texts: Readonly<Record<string, string | undefined>> } | undefined;
   /**
    * The paths whose backups belong to a completed rollout. Those backups are deleted first, so that a rollback does not
    * restore them.

@@ -44,6 +44,7 @@ import {
 } from "../../postfix/desiredFiles";
 import { compareTablesCommand } from "../../postfix/maps";
 import { redirectParameters } from "../../postfix/tableRedirects";
+import { temporarySettings } from "../../postfix/temporarySettings";
 import { recordPartlyKnownFiles } from "./plannedPostfix";
 import { reportingLeftovers } from "./leftovers";
 import { warnOfRefusingHops } from "../../await/nextHops";
@@ -253,6 +254,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     wanted: (target, others = []) =>
       planPostfixFiles(resourceId, postfixOn([target, ...others]), parseNodePostfix(resourceId, target)),
     ...postfixChecks(session, postfix),
+    temporaryLines: temporarySettings,
     trial:
       inputs.trial === false
         ? undefined

@@ -50,7 +50,7 @@ def has_temporary(folder: str) -> bool:
 
 
 def is_in_rollout(folder: str) -> bool:
-    """A rollout fails if main.cf changes after it was read, or if Postfix answers worse with the new files."""
+    """A rollout fails if Postfix answers worse after it than before, and a rollback would undo the change."""
     paths = [path for end in ("new", "old", "none") for path in glob.glob(f"{glob.escape(folder)}/.*.{end}")]
     with open("/proc/uptime") as uptime:
         seconds = min(ROLLOUT_SECONDS, float(uptime.read().split()[0]))
