@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { generateKeyPairSync } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import * as provider from "pulumi-pacemaker/provider";
@@ -7,7 +8,7 @@ export const connection = {
   hosts: ["127.0.0.1", "127.0.0.2", "127.0.0.3"],
   // Nobody listens there: no check of an input may reach further than this machine.
   port: 9,
-  privateKey: "not a key",
+  privateKey: generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({ type: "sec1", format: "pem" }),
 };
 
 /** Only what the tests ask of a handler, which is the same of all kinds. */

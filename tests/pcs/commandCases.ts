@@ -12,6 +12,7 @@ import {
   holdStoppedCommands,
   releaseHeldStoppedCommands,
 } from "../../provider/src/marks/staged";
+import { markedStickiness, planYieldingStickiness } from "../../provider/src/marks/stickiness";
 import {
   ungroupCommands,
   deleteReferencesCommands,
@@ -159,6 +160,15 @@ const twice = changed(
 );
 
 const twoSets = changed("</crm_config>", `<cluster_property_set id="more-1"/></crm_config>`);
+
+const stickiness = (id: string, value: string): string =>
+  `<meta_attributes id="${id}"><nvpair id="${id}-0" name="resource-stickiness" value="${value}"/></meta_attributes>`;
+
+const sticky = changed(
+  `<primitive id="first-1" class="ocf" provider="pacemaker" type="Dummy"/>`,
+  stickiness("m-1", "100") +
+    `<primitive id="first-1" class="ocf" provider="pacemaker" type="Dummy">${stickiness("m-2", markedStickiness)}</primitive>`,
+);
 
 const marked = changed(
   `<primitive id="second-1" class="ocf" provider="pacemaker" type="Dummy"/>`,
@@ -423,6 +433,10 @@ export const commandCases: Readonly<Record<string, CommandCase>> = Object.fromEn
       ...releaseHeldStoppedCommands(["alone-1", "named-1"]),
       ...clearHotToColdCommands(marked, ["second-1"]),
     ]),
+    "a default stickiness yields to that of its group": on(
+      sticky,
+      planYieldingStickiness(sticky, [["resource", "meta", "group-1", "resource-stickiness=100"]]),
+    ),
     "preview, on its copy alone": [createPlaceholderPrimitive("new-1"), ...clearFailureRecords("alone-1")],
   }).map(([what, one]) => [
     what,

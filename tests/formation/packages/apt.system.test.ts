@@ -5,7 +5,14 @@ import { previewInstalls, resolveInstalls, runInstalls } from "../../../provider
 import { AptMachine, needsApt, type Packages } from "./aptMachine";
 import { install, planFor, plannedPackages, surveyOf } from "./localMachine";
 
-const stack: Packages = { pacemaker: {}, corosync: {}, pcs: {}, "pacemaker-cli-utils": { Source: "pacemaker" } };
+const tools: Packages = { nftables: {}, python3: {} };
+const stack: Packages = {
+  pacemaker: {},
+  corosync: {},
+  pcs: {},
+  "pacemaker-cli-utils": { Source: "pacemaker" },
+  ...tools,
+};
 const parts = ["resource-agents-base", "resource-agents-extra"];
 const split: Packages = { "resource-agents-base": {}, "resource-agents-extra": {} };
 const provider = { Provides: "resource-agents" };
@@ -37,7 +44,7 @@ describe("the names of the packages", needsApt, () => {
     const survey = await surveyOf([machine]);
     assert.deepEqual(
       [...planFor(survey).values()],
-      [["pacemaker", "corosync", "pcs", ...parts, "pacemaker-cli-utils"]],
+      [["pacemaker", "corosync", "pcs", ...parts, "pacemaker-cli-utils", "nftables", "python3"]],
     );
     assert.deepEqual(survey.machines.get(machine.address)?.facts.versions, {
       pacemaker: "1",
@@ -140,7 +147,7 @@ describe("an installation that needs a newer version of an installed package", n
 
   test("is made on a machine that only runs the default cluster of the package", async (t) => {
     const machine = nodeWith(t, "corosync", "corosync", false);
-    machine.offer({ pacemaker: {}, pcs: {}, "pacemaker-cli-utils": {}, "resource-agents": {} });
+    machine.offer({ pacemaker: {}, pcs: {}, "pacemaker-cli-utils": {}, "resource-agents": {}, ...tools });
     await install([machine], ["addon"]);
     assert.ok(machine.installed().includes("corosync 2"));
   });
