@@ -162,6 +162,7 @@ test(`the safeguards of a Cluster (${suite})`, async (t) => {
       succeeded(await project.up([], long));
       assert.equal(await answerTo(lab, knownHosts), "401");
       await startNode(lab, "node-03");
+      await eventually("node-03 to boot", () => shell(lab, "node-03", "systemctl is-active ssh"));
       assert.deepEqual(await fromOutside(), ["ssh"]);
       for (const node of namesOf(1, 2))
         assert.equal((await shell(lab, node, "pcs status pcsd")).match(/Online/g)?.length, 2);
