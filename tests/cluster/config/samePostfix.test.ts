@@ -97,7 +97,10 @@ onFileCluster(oneSuite("trixie"), "nodes whose Postfix differs", (lab) => {
     await sh(lab(), "node-02", `touch ${plugin}`);
     t.after(() => sh(lab(), "node-02", `rm ${plugin}`));
     assert.match(
-      await previewOf(project, stack({ postfix: { main: { smtp_sasl_auth_enable: true }, trial: false } })),
+      await previewOf(
+        project,
+        stack({ verifySync: false, postfix: { main: { smtp_sasl_auth_enable: true }, trial: false } }),
+      ),
       /smtp_postfix: smtp_sasl_auth_enable needs the package libsasl2-modules, which is missing on node-01, node-03\./,
     );
   });

@@ -50,6 +50,6 @@ test(`the removal of a content filter (${suite})`, async (t) => {
     await eventually("the delivery", async () => (await sh(lab, active, "postqueue -j")) === "" || undefined);
     assert.match(await sh(lab, active, "cat /var/mail/nobody"), /^Subject: filtered$/m);
     await deploy(project, stack(null, null, []));
-    assert.equal(await sh(lab, active, "pgrep -x nginx || :; postconf -Mh scan/unix 2>/dev/null"), "");
+    assert.equal(await sh(lab, active, "pgrep -x nginx || :; postconf -M | grep ^scan || :"), "");
   });
 });
