@@ -1,7 +1,7 @@
 /** The faults of the lab's service network. `repairServiceNetwork` ends each of them. */
 import type { Lab } from "../../lab";
 import { run } from "../../lab/command";
-import { ipBatch } from "../../lab/network";
+import { inNamespace, ipBatch } from "../../lab/network";
 import {
   defaultRoute,
   families,
@@ -19,6 +19,13 @@ export const namespaceOfHost = (lab: Lab, host: string): string =>
 /** Runs commands of `ip` on a node or on the router. */
 export const ipOn = (lab: Lab, host: string, ...lines: string[]): Promise<void> =>
   ipBatch(namespaceOfHost(lab, host), lines);
+
+/** While this is on, the router answers at once for each IPv4 address of the segment. No repair turns it off. */
+export async function setProxyArp(lab: Lab, isOn: boolean): Promise<void> {
+  await ipOn(lab, routerPort, `ntable change name arp_cache dev ${serviceInterface} proxy_delay 0`);
+  const setting = `/proc/sys/net/ipv4/conf/${serviceInterface}/proxy_arp_pvlan`;
+  await run(inNamespace(routerNamespace(lab), ["tee", setting]), { stdin: isOn ? "1" : "0" });
+}
 
 const onSwitch = (lab: Lab, ports: string[], setting: string): Promise<void> =>
   ipBatch(

@@ -9,7 +9,20 @@ from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
-from wire import ADDRESS, GREATER_MAC, ORDERS, OWN, OWN_MAC, Wire, announcement, arp, request
+from wire import (
+    ADDRESS,
+    GATEWAY,
+    GATEWAY_MAC,
+    GREATER_MAC,
+    ORDERS,
+    OWN,
+    OWN_MAC,
+    SMALLER_MAC,
+    Wire,
+    announcement,
+    arp,
+    request,
+)
 
 from pulumi_pacemaker.base.bounded import UNTESTED
 from pulumi_pacemaker.check import errands, gatekeeper
@@ -284,3 +297,72 @@ def test_a_new_gatekeeper_does_not_announce_a_postfix_that_has_failed(world):
     world.orders = ORDERS._replace(at=world.now, serves=False)
     yield 1.9
     assert world.announcements() == 0
+
+
+@story
+def test_a_proxy_that_answers_for_a_dead_holder_does_not_close_the_gate(world):
+    world.other_holds(announces=True)
+    yield 5
+    world.other_dies()
+    world.wire.hosts[ADDRESS], world.other_greets = GATEWAY_MAC, False
+    yield 1
+    assert (yield from start_gate(world)) == ""
+
+
+@story
+def test_a_holder_that_only_a_proxy_has_ever_answered_for_keeps_the_gate_closed(world):
+    world.wire.hosts[ADDRESS] = GATEWAY_MAC
+    assert (yield from start_gate(world)) == "served"
+    yield 60
+    assert world.published == "served"
+
+
+@story
+def test_a_machine_that_has_taken_over_while_this_node_heard_nothing_keeps_the_gate_closed(world):
+    world.other_holds(announces=True)
+    yield 5
+    world.other_dies()
+    world.wire.hosts.clear()
+    assert (yield from start_gate(world)) == "cut-off"
+    world.wire.hosts.update({GATEWAY: GATEWAY_MAC, ADDRESS: SMALLER_MAC})
+    yield 10
+    assert world.published == "served"
+
+
+@story
+def test_the_last_node_keeps_the_address_although_a_proxy_replies_to_its_announcements(world):
+    world.wire.hold(ADDRESS)
+    world.wire.hosts[ADDRESS] = GREATER_MAC
+    world.others_frames = [arp(2, GREATER_MAC, ADDRESS, ADDRESS, OWN_MAC)]
+    for _ in range(30):
+        yield 1
+        assert world.published != "served"
+    assert (world.published, world.announcements()) == ("taken", pytest.approx(28, abs=2))
+
+
+NEIGHBOURS = [f"198.51.100.{host}" for host in range(101, 109)]
+
+
+@pytest.mark.parametrize(
+    "has_gateway, answering, expected",
+    [
+        pytest.param(True, [GATEWAY, *NEIGHBOURS], "", id="all hosts answer"),
+        pytest.param(True, NEIGHBOURS[1:], "", id="the gateway is silent"),
+        pytest.param(False, NEIGHBOURS[-1:], "", id="only the last neighbour answers"),
+        pytest.param(True, [], "cut-off", id="nobody answers"),
+    ],
+)
+def test_a_test_of_the_gate_sends_at_most_ten_frames_in_a_second(
+    monkeypatch, tmp_path, has_gateway, answering, expected
+):
+    world, times = World(monkeypatch, tmp_path), []
+    wire, send = world.wire, world.wire.sendto
+    wire.has_gateway, wire.neighbours, wire.hosts = has_gateway, NEIGHBOURS, dict.fromkeys(answering, GATEWAY_MAC)
+    wire.sendto = lambda *arguments: (times.append(world.now), send(*arguments))
+
+    def tell():
+        assert (yield from start_gate(world)) == expected
+        yield 10
+
+    world.run(tell())
+    assert max(sum(first <= one < first + 1 for one in times) for first in times) <= 10

@@ -31,7 +31,7 @@ MAC, ADDRESS6 = GREATER_MAC, "2001:db8::25"
 TARGET6, OTHER6 = "20010db8000000000000000000000025", "20010db8000000000000000000000001"
 REQUEST, ANSWER = Frame(MAC, is_request=True), Frame(MAC, is_answer=True)
 ANNOUNCEMENT, OTHER = Frame(MAC, is_announcement=True), Frame(MAC)
-PACE, PATIENCE, NOW = Pace(1, 2), 6, 100
+PACE, PATIENCE, NOW = Pace(1, 2, 4), 6, 100
 
 
 @pytest.fixture
@@ -47,6 +47,8 @@ def wire(monkeypatch):
         pytest.param("0002", "c6336419", "020000000002 c633640b", ANSWER, id="a reply"),
         pytest.param("0001", "c6336419", "ffffffffffff c6336419", ANNOUNCEMENT, id="a gratuitous request"),
         pytest.param("0002", "c6336419", "020000000003 c6336419", ANNOUNCEMENT, id="a gratuitous reply"),
+        pytest.param("0002", "c6336419", "ffffffffffff c6336419", ANNOUNCEMENT, id="a gratuitous reply to all"),
+        pytest.param("0002", "c6336419", "020000000002 c6336419", ANSWER, id="a proxy replies to an announcement"),
         pytest.param("0001", "c6336419", "000000000000 c6336401", OTHER, id="the holder asks for a client"),
         pytest.param("0002", "c6336401", "020000000002 c6336419", OTHER, id="a client replies to the holder"),
         pytest.param("0001", "c633641a", "000000000000 c633641a", OTHER, id="another address is announced"),
@@ -109,7 +111,7 @@ class Rounds:
 
     def hear(self, *packets):
         self.now += 1
-        self.sights.ask()
+        self.sights.ask(PACE, self.now)
         self.wire.waiting += packets
         self.sights.listen(self.now)
 
@@ -211,7 +213,7 @@ def test_the_holder_asks_from_its_own_address_and_announces_each_address_that_it
     rounds = Rounds(wire)
     rounds.hear()
     wire.sent.clear()
-    rounds.sights.ask()
+    rounds.sights.ask(PACE, rounds.now)
     rounds.sights.announce()
     assert wire.sent == [arp(1, OWN_MAC, OWN, ADDRESS), announcement(OWN_MAC)]
     wire.hold(ADDRESS, SECOND)

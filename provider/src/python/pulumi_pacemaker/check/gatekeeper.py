@@ -25,7 +25,7 @@ from pulumi_pacemaker.pacemaker.ocf import option, state_folder
 
 # Clients wait for the first test. A closed gate is in less of a hurry, and so outlasts a few lost frames.
 PACES = {Position.ASKING: Pace(0.08, 4), Position.CLOSED: Pace(0.25, 5)}
-USUAL_PACE = Pace(1, 2)
+USUAL_PACE = Pace(1, 2, hosts=4)
 # A machine on the link answers within this time.
 ANSWER_SECONDS = 0.03
 # A round that is this late shows that the machine was paused.
@@ -96,7 +96,7 @@ class Gatekeeper:
         if lateness >= 0:
             self.next_round = time.monotonic() + pace.seconds
             if position not in (Position.OPEN, Position.ADMITTED):
-                self.sights.ask()
+                self.next_round = self.sights.ask(pace, time.monotonic())
                 time.sleep(ANSWER_SECONDS)
         now = time.monotonic()
         self.sights.listen(now)

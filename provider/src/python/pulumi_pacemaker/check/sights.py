@@ -1,7 +1,8 @@
 """The gatekeeper's sensor of the network: who is at the floating address, and whether this node is heard."""
 
 import math
-from typing import Dict, List, NamedTuple, Optional
+from collections import deque
+from typing import Deque, Dict, List, NamedTuple, Optional
 
 from pulumi_pacemaker.check.brief import normal
 from pulumi_pacemaker.check.gatekeeping import Orders
@@ -18,6 +19,8 @@ FORWARDING_SECONDS = 35
 UNHEARD_ROUNDS = 2
 # A holder that nobody answers looks for new neighbours after this many rounds. Its clients may be on the segment.
 RENEWAL_ROUNDS = 5
+# The requests in one second. A switch that inspects ARP shuts a port that sends too many, by default more than 15.
+MOST_REQUESTS = 10
 
 
 class Pace(NamedTuple):
@@ -25,6 +28,8 @@ class Pace(NamedTuple):
     seconds: float
     # After this many without an answer, no other machine has the address. Twice as many show that no host is heard.
     rounds: int
+    # How many hosts are asked in one round while it is in doubt that this node is heard.
+    hosts: int = 1
 
 
 class Sights:
@@ -37,6 +42,11 @@ class Sights:
         self.witnesses: Optional[List[str]] = None
         self.served_at = 0.0
         self.link_lost_at = -math.inf
+        # The hosts of the last round, and the place of the first of them among all hosts.
+        self.asked: List[str] = []
+        self.turn = 0
+        # A quick round has two requests, for which there is room unless all of these lie within a second.
+        self.request_times: Deque[float] = deque([-math.inf] * MOST_REQUESTS, MOST_REQUESTS - 1)
         self.update(orders, kernel.read_tables())
 
     def update(self, orders: Orders, tables: kernel.Tables) -> None:
@@ -58,22 +68,31 @@ class Sights:
     def forget(self, now: float) -> None:
         """A new test begins."""
         self.listen(now)
-        self.served_at, self.witnesses = now, None
+        self.served_at, self.witnesses, self.turn = now, None, 0
         if self.lookout:
             self.lookout.forget()
 
-    def ask(self) -> None:
-        """As a rule, the answers to the watcher's requests show that this node is heard."""
+    def ask(self, pace: Pace, now: float) -> float:
+        """Returns the time of the next round. As a rule, the answers to the watcher show that this node is heard."""
         if self.lookout:
+            if self.lookout.silence > 0:
+                self.turn += len(self.asked)
             is_in_doubt = self.lookout.silence > 0 or not self.lookout.has_heard
-            self.lookout.ask(self.hosts() if is_in_doubt else [], self.scope.floating)
+            hosts = self.hosts() if is_in_doubt else []
+            turn = self.turn % max(1, len(hosts))
+            self.asked = list(dict.fromkeys(hosts[turn:] + hosts[:turn]))[: pace.hosts]
+            self.lookout.ask(self.asked, self.scope.floating)
+            self.request_times.extend([now] * (1 + len(self.asked)))
+        return max(now + pace.seconds, self.request_times[0] + 1)
 
     def hosts(self) -> List[str]:
+        """The hosts take turns until one answers. The gateways come before each neighbour, in case a frame was lost."""
         is_stale = self.lookout and self.lookout.silence % RENEWAL_ROUNDS == RENEWAL_ROUNDS - 1 and self.is_held()
         if self.witnesses is None or is_stale:
             family = kernel.family_of(self.address)
             self.witnesses = kernel.known_neighbours(self.own.interface, family, self.scope.floating)
-        return [*self.own.gateways, *self.witnesses[: 2 * MOST_WITNESSES]]
+        neighbours = [one for one in self.witnesses if one not in self.own.gateways][: 2 * MOST_WITNESSES]
+        return [host for one in neighbours for host in (*self.own.gateways, one)] or self.own.gateways
 
     def listen(self, now: float) -> None:
         if self.own.fault in NO_LINK:

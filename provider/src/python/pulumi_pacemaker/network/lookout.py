@@ -3,12 +3,14 @@
 Silence is counted in requests and not in seconds, so a process that gets no processor time finds no fault.
 """
 
+import math
 import socket
 from typing import Iterator, List, NamedTuple, Optional, Set
 
 from pulumi_pacemaker.network.frames import (
     ADVERTISEMENT,
     ARP_REPLY,
+    BROADCAST,
     SOLICITATION,
     SOLICITED_FLAG,
     Port,
@@ -21,6 +23,11 @@ from pulumi_pacemaker.network.kernel import Link, family_of
 ANNOUNCEMENT_SECONDS = 1.5
 # This many of its requests without an announcement show that its Postfix has failed.
 WITHHELD_ANNOUNCEMENTS = 2
+# Each start of the address is announced. For this long after an announcement, a machine that answers for the address
+# and has never announced it is therefore a proxy. Without a recent one, a proxy may be all that is heard of a holder.
+WITNESS_SECONDS = 30
+# After this many requests without any frame, an announcement may have been missed.
+DEAF_ROUNDS = 4
 
 
 class Frame(NamedTuple):
@@ -34,9 +41,11 @@ class Frame(NamedTuple):
 def frame_of(packet: bytes, address: bytes) -> Frame:
     if len(address) == 4:
         is_sender, is_target = packet[14:18] == address, packet[24:28] == address
-        is_answer = is_sender and not is_target and packet.startswith(ARP_REPLY)
-        is_request = is_target and not is_sender and not packet.startswith(ARP_REPLY)
-        return Frame(packet[8:14], is_request, is_answer, is_sender and is_target)
+        mac, is_reply = packet[8:14], packet.startswith(ARP_REPLY)
+        # A proxy replies to an announcement with the same two addresses, but to the machine that has sent it.
+        is_answer = is_sender and is_reply and not (is_target and packet[18:24] in (mac, BROADCAST, bytes(6)))
+        is_request = is_target and not is_sender and not is_reply
+        return Frame(mac, is_request, is_answer, is_sender and is_target and not is_answer)
     # The first option has the Ethernet address of the sender.
     mac, is_target = packet[26:32], packet[8:24] == address
     is_claim = is_target and packet[0] == ADVERTISEMENT
@@ -53,6 +62,7 @@ class Lookout:
             self.port.hear_requests_for(address)
         # The machines whose announcements have ever arrived. A switch may drop them, and pass requests.
         self.announcers: Set[bytes] = set()
+        self.knows_holders_until = -math.inf
         self.forget()
 
     def forget(self) -> None:
@@ -67,6 +77,8 @@ class Lookout:
     def ask(self, hosts: List[str], floating: List[str]) -> None:
         """The hosts are asked too, to show that this node reaches its network."""
         self.unanswered, self.silence = self.unanswered + 1, self.silence + 1
+        if self.silence > DEAF_ROUNDS:
+            self.knows_holders_until = -math.inf
         self.port.ask([self.address, *hosts], floating)
 
     def frames(self) -> Iterator[Frame]:
@@ -75,11 +87,13 @@ class Lookout:
     def listen(self, own_macs: Set[bytes], now: float) -> None:
         for frame in (one for one in self.frames() if one.mac not in own_macs):
             self.silence, self.has_heard = 0, True
-            if frame.is_answer or frame.is_announcement:
+            is_proxy = now < self.knows_holders_until and frame.mac not in self.announcers
+            if (frame.is_answer and not is_proxy) or frame.is_announcement:
                 self.unanswered, self.claimant = 0, frame.mac
             if frame.is_announcement:
                 self.announcers.add(frame.mac)
                 self.announcer, self.announced_at, self.withheld = frame.mac, now, 0
+                self.knows_holders_until = now + WITNESS_SECONDS
             elif frame.is_request and frame.mac == self.claimant and frame.mac in self.announcers:
                 self.withheld += 1
 
