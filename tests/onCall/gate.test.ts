@@ -1,11 +1,14 @@
 /** What the commands say about a stack with `waitForQuorum: false`. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { warnIfServedNowhere } from "../../provider/src/await/intake";
 import { findQuorumRefusal } from "../../provider/src/commands/drill/quorumRefusal";
 import { joinReports } from "../../provider/src/model/jointView";
 import { parseStatus } from "../../provider/src/model/status";
+import { newCluster } from "../resources/fakeSsh";
+import { startRun } from "../support/deployment";
 import { ip } from "./fakeHosts";
-import { gatedStatusXml, runOnGated, type GatedHost } from "./gatedHosts";
+import { gatedStatusXml, runOnGated, transportTo, type GatedHost } from "./gatedHosts";
 
 const [first, second, third] = ["node-01", "node-02", "node-03"];
 const serving = (active: string, ...members: string[]): GatedHost[] =>
@@ -46,6 +49,24 @@ test("in a split, the side with the address counts, also against a majority", as
     /^1 .* the view of node-03.* the cluster is split: Pacemaker also runs on node-01 and node-02/,
   );
   assert.match(await check(closed("served", first), serving(second, second)), /^1 .* the view of node-02/);
+});
+
+test("an update on one side of a split does not say that no mail is accepted while the other side has the address", async (t) => {
+  const warningOf = async (...sides: GatedHost[][]): Promise<string> => {
+    const hosts = sides.flat();
+    const connection = { ...newCluster().connection, hosts: hosts.map(({ node }) => `${node}.invalid`) };
+    const session = startRun(transportTo(hosts)).session(connection);
+    const warn = t.mock.method(session.reporter, "warnOnce", () => undefined);
+    await warnIfServedNowhere(session, "mail");
+    return warn.mock.calls.map(({ arguments: [, text] }) => text).join();
+  };
+  const outside = (holder: string) =>
+    new RegExp(`^its address ip is on ${holder}, with which .* node-01 has no contact`);
+  assert.match(await warningOf(closed("served", first), serving(second, second)), outside(second));
+  assert.match(await warningOf(closed("served", first), off(second)), outside("another machine"));
+  assert.match(await warningOf(closed("cut-off", first), off(second)), /^its address ip runs on no node that node-01 /);
+  assert.match(await warningOf(closed("cut-off", first), closed("cut-off", second)), /so no mail is accepted/);
+  assert.equal(await warningOf(whole), "");
 });
 
 test("two nodes with the address are critical", async () =>

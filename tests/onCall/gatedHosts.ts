@@ -79,14 +79,19 @@ function execOn({ node, belief, hasAddress, outcome = "answered" }: GatedHost, n
   };
 }
 
-/** Runs a command, and returns its exit code and all that it has printed, with single spaces. */
-export async function runOnGated(hosts: readonly GatedHost[], ...argv: string[]): Promise<string> {
+/** The address of each host is its name with ".invalid". */
+export function transportTo(hosts: readonly GatedHost[]): OpenHost {
   const nodes = hosts.map(({ node }) => node).sort();
-  const openHost: OpenHost = async (_connection, address) => {
+  return async (_connection, address) => {
     const host = hosts.find(({ node }) => `${node}.invalid` === address)!;
     if (host.isOff) throw new PacemakerError("connect", "A host does not answer.");
     return { address, label: address, exec: execOn(host, nodes) };
   };
+}
+
+/** Runs a command, and returns its exit code and all that it has printed, with single spaces. */
+export async function runOnGated(hosts: readonly GatedHost[], ...argv: string[]): Promise<string> {
+  const openHost = transportTo(hosts);
   let printed = "";
   const print = (text: string): void => void (printed += text);
   const words = [...argv, ...hosts.flatMap(({ node }) => ["--host", `${node}.invalid`])];

@@ -4,14 +4,19 @@ import { PacemakerError } from "../common/errors";
 import { poll, pollNeverEnds } from "../common/poll";
 import { scaleLimit } from "../common/timeoutFactor";
 import { formatDiagnostic, type Diagnostic } from "../diagnosis/diagnostic";
+import { findOutsideHolder } from "../diagnosis/gate";
 import { diagnoseSmtpFault } from "../diagnosis/smtp";
 import { healthCheckOf } from "../model/healthCheck";
+import { nodeNameOf } from "../model/hostReport";
+import { isGated } from "../model/jointView";
+import { parsePlacement } from "../model/placement";
 import { hasOperationInProgress } from "../model/status";
 import { checksIntake } from "../plan/healthCheck";
 import { findSmtpTargets, probeSmtp, stableNodesOf, type ClusterView, type SmtpProbe } from "../remotePostfix/intake";
-import { findPostfixStacks } from "../postfix/stacks";
+import { findPostfixStacks, type PostfixStack } from "../postfix/stacks";
 import type { ClusterSession } from "../session/clusterSession";
 import { observe, observeShared, type ClusterReader } from "../cluster/cibReader";
+import { askAllMachines } from "../cluster/nodes/machineReport";
 import type { Observation } from "../cluster/observation";
 
 /** How long a server may take to listen after systemd has called it started. */
@@ -119,9 +124,31 @@ export async function warnIfServedNowhere(session: ClusterReader, service: strin
     ({ id }) => stableNodesOf(view.status, id).length === 0 && !hasOperationInProgress(view.status.resources.get(id)),
   );
   if (!stopped) return;
-  session.reporter.warnOnce(
-    service,
-    `${stopped === stack.service ? "" : `its address ${stopped.id} `}runs on no node, so no mail is accepted. ` +
-      `"npx pulumi-pacemaker explain" says why.`,
+  const subject = stopped === stack.service ? "" : `its address ${stopped.id} `;
+  const text =
+    (await describeOtherSides(session, view, stack, subject)) ?? `${subject}runs on no node, so no mail is accepted`;
+  session.reporter.warnOnce(service, `${text}. "npx pulumi-pacemaker explain" says why.`);
+}
+
+/** Returns undefined if no node that this side counts as offline can have an address of the stack. */
+async function describeOtherSides(
+  session: ClusterReader,
+  { cib, status, fullXml, clusterNode: { node } }: Observation,
+  { service, addresses }: PostfixStack,
+  subject: string,
+): Promise<string | undefined> {
+  const offline = status.nodes.filter(({ online }) => !online);
+  if (offline.length === 0) return undefined;
+  const names = status.nodes.map(({ name }) => name);
+  const addressesByNode = new Map(
+    (await askAllMachines(session)).flatMap((one) => (one.addresses ? [[nodeNameOf(one, names), one.addresses]] : [])),
   );
+  const side = { cib, status, placement: parsePlacement(fullXml), addressesByNode };
+  for (const address of addresses) {
+    const holder = findOutsideHolder(side, service.id, address);
+    if (holder) return `its address ${address.id} is on ${holder}, with which Pacemaker on ${node} has no contact`;
+  }
+  return isGated(status) && offline.some(({ name }) => !addressesByNode.has(name))
+    ? `${subject}runs on no node that ${node} has contact with`
+    : undefined;
 }

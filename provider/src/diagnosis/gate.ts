@@ -2,7 +2,7 @@
 import { isUnannounced, managedIpAddress } from "../model/addresses";
 import type { Cib, Primitive } from "../model/cib";
 import { closedGates, gateAttribute, gateConstraintIds, gatesOf } from "../model/gate";
-import { isGated } from "../model/jointView";
+import { isGated, type JointView } from "../model/jointView";
 import { sameAddress } from "../model/network";
 import type { Placement } from "../model/placement";
 import { stackAgentId } from "../model/stackAgents";
@@ -21,24 +21,42 @@ function gateStateOn({ nodes }: Placement, { options: { check = "" } }: Primitiv
   return nodes.find(({ name }) => name === node)?.attributes.get(gateAttribute(check))?.value;
 }
 
+/** What one side of a split knows, with the addresses that the hosts of all sides have told. */
+export interface SideKnowledge extends Pick<ClusterInspection, "cib" | "status"> {
+  readonly placement: Placement;
+  readonly addressesByNode: JointView["addressesByNode"];
+}
+
+/** Returns the machine outside this side that has an address of a stack. One that only a gate has heard has no name. */
+export function findOutsideHolder(
+  { cib, status, placement, addressesByNode }: SideKnowledge,
+  service: string,
+  address: Primitive,
+): string | undefined {
+  const online = status.nodes.filter((node) => node.online).map(({ name }) => name);
+  const holder = [...addressesByNode].find(
+    ([node, held]) =>
+      !online.includes(node) &&
+      held.some(({ ip, nic }) => sameAddress(ip, managedIpAddress(address)!) && !isUnannounced(nic)),
+  );
+  const isServed = gatesOf(cib).some(
+    (gate) =>
+      gate.options.service === service && online.some((node) => gateStateOn(placement, gate, node) === "served"),
+  );
+  return holder?.[0] ?? (isServed ? "another machine" : undefined);
+}
+
 /**
  * Returns the targets of the intake test. They include an address that runs on no online node because a machine outside
  * the inspected side has it, such as a node whose Pacemaker has died.
  */
 export function findServedTargets(inspection: ClusterInspection): SmtpTarget[] {
   const { cib, status, evidence, view } = inspection;
-  const online = status.nodes.filter((node) => node.online).map(({ name }) => name);
-  const findHolder = (address: Primitive): string | undefined =>
-    [...(view?.addressesByNode ?? [])].find(
-      ([node, held]) =>
-        !online.includes(node) &&
-        held.some(({ ip, nic }) => sameAddress(ip, managedIpAddress(address)!) && !isUnannounced(nic)),
-    )?.[0];
+  const side = { cib, status, placement: evidence.placement, addressesByNode: view?.addressesByNode ?? new Map() };
   const outside = gatesOf(cib).flatMap((gate) => {
     const stack = findPostfixStacks(cib).find(({ service }) => service.id === gate.options.service);
-    const isServed = online.some((node) => gateStateOn(evidence.placement, gate, node) === "served");
     return (stack?.addresses ?? []).flatMap((address): SmtpTarget[] => {
-      const node = findHolder(address) ?? (isServed ? "another machine" : undefined);
+      const node = findOutsideHolder(side, stack!.service.id, address);
       if (node === undefined || stableNodesOf(status, address.id).length > 0) return [];
       return [{ ...smtpTargetOf(cib, stack!, address, node), isOutside: true }];
     });

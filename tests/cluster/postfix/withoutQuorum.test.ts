@@ -6,6 +6,7 @@ import { underLoad } from "../../../harness/delivery/load";
 import { recipient } from "../../../harness/delivery/stack";
 import { Operations } from "../../../harness/life/operations";
 import { startRelay } from "../../../harness/mail/relay";
+import { setProxyArp } from "../../../harness/network/faults";
 import { assertWhole, holders, macOf } from "../../../harness/network/stack";
 import { addressNode, everywhere, otherNodes, sh, waitForResults } from "../../../harness/postfix/stack";
 import { Faults, type Fault } from "../../../harness/withoutQuorum/faults";
@@ -92,6 +93,36 @@ test("a relay without quorum", async (t) => {
       await awaitGate(lab, other, "served");
     }),
   );
+
+  await scenario("an update on the side without the address names the side that has it", async () => {
+    await sh(
+      lab,
+      "node-01",
+      "crm_resource --ban -r smtp_ip -N node-01; crm_resource --wait; crm_resource --clear -r smtp_ip",
+    );
+    await awaitHolders(lab, "node-02");
+    await awaitWhole(lab);
+    await faults.cause(split());
+    await awaitGate(lab, "node-01", "served");
+    const { output } = succeeded(await project.up());
+    assert.match(output, /its address smtp_ip is on node-02, with which Pacemaker on node-01 has no contact/);
+    assert.doesNotMatch(output, /no mail is accepted/);
+  });
+
+  await scenario("a router that answers for a dead holder does not close the gate", async (holder, other) => {
+    const since = (await sh(lab, other, "date +%s.%6N")).trim();
+    await setProxyArp(lab, true);
+    try {
+      await faults.cause({ kind: "power", node: holder });
+      await awaitHolders(lab, other);
+      assert.match(await banner(lab), new RegExp(other));
+    } finally {
+      await setProxyArp(lab, false);
+    }
+    const log = await sh(lab, other, `journalctl --sync; journalctl -t smtp_check --since @${since}`);
+    assert.match(log, /is admitted .*other machine NONE/);
+    assert.doesNotMatch(log, /other machine (ANSWERS|FAILS)/);
+  });
 
   await scenario("a stalled corosync moves nothing", (holder, other) =>
     assertUnnoticed(async () => {
