@@ -11,8 +11,8 @@ async function check({
   intake = { outcome: "answered", port: 25 } as Intake,
   missing = [] as string[],
   weaknesses = [] as string[],
+  inspection = nightOn("bookworm"),
 }) {
-  const inspection = nightOn("bookworm");
   const stack = { service: "mail_service", addressId: "mail_ip", address: "192.0.2.25", node: "node-02" };
   const explanation = explainResources(inspection, ids, [{ ...stack, from: "node-02", ...intake }]);
   const subject = { inspection, explanation, requested: requestedPrimitives(inspection, ids), missing, unread: [] };
@@ -46,6 +46,26 @@ test("clients that wait or are turned away are a warning, and a mere remark is n
     `1 PACEMAKER WARNING - on node-02, ${text}, so mail_service turns some clients away\n`,
   );
   assert.match(await checked(false), /^0 /);
+});
+
+test("a resource that a failed stop has blocked comes first, with the command that frees it", async () => {
+  const blocked = (id: string) =>
+    nightOn("bookworm", undefined, (seen) =>
+      seen
+        .replace(
+          new RegExp(`(<resource id="${id}" .*)blocked="false" managed="true" failed="false"`),
+          '$1blocked="true" managed="false" failed="true"',
+        )
+        .replace("</failures>", `<failure op_key="${id}_stop_0" node="node-02" task="stop" exitcode="1"/>$&`),
+    );
+  assert.match(
+    await check({ inspection: blocked("mail_service") }),
+    /^2 PACEMAKER CRITICAL - mail_service is blocked .*systemctl kill .*pcs resource cleanup mail_service node=node-02/,
+  );
+  assert.match(
+    await check({ inspection: blocked("mail_ip") }),
+    /^2 PACEMAKER CRITICAL - mail_ip is blocked on node-02/,
+  );
 });
 
 test("a busy milter is a warning", async () => {

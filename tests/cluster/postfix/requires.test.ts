@@ -16,7 +16,7 @@ import {
   succeeded,
   whereAre,
 } from "../../../harness/cluster";
-import { ours } from "../../../harness/commands/command";
+import { checkLine, ours } from "../../../harness/commands/command";
 import { addressNode, everywhere, masters, program, sh } from "../../../harness/postfix/stack";
 
 const suite = oneSuite("bookworm");
@@ -261,6 +261,10 @@ test(`a required milter in a running stack (${suite})`, async (t) => {
       .flatMap(({ causes }) => causes.flatMap(({ commands }) => commands))
       .filter((command) => !command.startsWith("journalctl"));
     assert.deepEqual(others, []);
+    assert.match(
+      await checkLine(lab),
+      /CRITICAL - smtp_opendkim is blocked until .* pcs resource cleanup smtp_opendkim/,
+    );
     project.writeProgram(reporting({ monitorInterval: "20s" }));
     failedWith(await project.up(), "smtp_opendkim is blocked until its unit has ended", advice);
     await sh(lab, node, advice);

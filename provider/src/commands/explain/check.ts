@@ -1,5 +1,6 @@
 /** Decides the result of `explain --check`, by the convention of the Monitoring Plugins. */
 import { joinWithAnd } from "../../diagnosis/causes/evidence";
+import { failedStopDiagnostic, findFailedUnitStops } from "../../diagnosis/causes/failedStop";
 import { formatDiagnostic, formatSummary, type DiagnosticCode } from "../../diagnosis/diagnostic";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import { collectSmtpRemarks, describeSmtpFault, describeSmtpWarnings, diagnoseStandings } from "../../diagnosis/smtp";
@@ -54,7 +55,10 @@ export async function judge(
   const { inspection, explanation, unread } = subject;
   const { services, guards } = classifyPrimitives(subject);
   const outages = findOutages(subject, services);
-  const gravest = describeRemarks(explanation, "split-brain", "lacking-address", "undecided");
+  const gravest = [
+    ...describeRemarks(explanation, "split-brain", "lacking-address", "undecided"),
+    ...[...services, ...guards].flatMap((id) => describeBlock(inspection, id)),
+  ];
   const disagreements = describeRemarks(explanation, "node-disagrees");
   if (outages.length > 0) return checkResult("CRITICAL", [...gravest, ...outages, ...disagreements]);
   const unknown = [...unread, ...describeOutcomes(explanation, "unknown")];
@@ -144,6 +148,16 @@ function findOutages({ inspection, explanation, requested, missing }: CheckSubje
     ...describeStopped(inspection, ids),
     ...explanation.answers.filter(({ state }) => state === "not promoted").map(({ id }) => `${id} is not promoted`),
   ];
+}
+
+/** Pacemaker neither restarts nor moves a blocked resource until a person acts. */
+function describeBlock({ status }: ClusterInspection, id: string): string[] {
+  const resource = status.resources.get(id);
+  if (!resource?.blocked) return [];
+  const stops = findFailedUnitStops(status, id);
+  if (stops.length > 0) return stops.map(failedStopDiagnostic).map(formatDiagnostic);
+  const nodes = (resource.instances ?? [resource]).flatMap((one) => (one.blocked ? one.nodes : []));
+  return [`${id} is blocked on ${joinWithAnd(nodes)}`];
 }
 
 /** Each text has its command, because the line is all that a monitoring system shows. */
