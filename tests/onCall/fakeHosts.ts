@@ -28,6 +28,8 @@ export interface FakeHost {
   readonly unnamed?: string;
   /** Whether packets to the host vanish. */
   readonly isSilent?: boolean;
+  /** A tool that fails on this host, as on a full disk. */
+  readonly failingTool?: string;
 }
 
 function nodesAndResources(nodes: readonly string[], members: readonly string[], active: readonly string[]): string {
@@ -82,6 +84,7 @@ function execOn(host: FakeHost, nodes: readonly string[]): Exec {
   const files = [...conf.map((line) => `\nconf ${line}`), unnamed ? `\nunnamed ${unnamed}` : ""].join("");
   return async (argv, { stdin = "", timeoutSeconds = 30 } = {}) => {
     const tool = argv[0]!.split("/").at(-1)!;
+    if (tool === host.failingTool) return failed(1);
     if (tool.startsWith("corosync-")) {
       if (corosync === "hangs") return failAfter(timeoutSeconds, new PacemakerError("timeout", `${tool} was stopped`));
       if (typeof corosync === "object") return printed(corosync.output);

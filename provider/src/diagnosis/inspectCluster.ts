@@ -1,6 +1,7 @@
 /** Reads the state of a cluster for the commands `explain`, `status` and `graph`. */
 import type { ClusterNode } from "../cluster/nodes/clusterNode";
 import { readJointView } from "../cluster/nodes/hostReports";
+import { askPartitionOf } from "../cluster/nodes/partition";
 import { parseCib, type Cib } from "../model/cib";
 import { parseOperationHistory, type PastOperation } from "../model/history";
 import { parsePlacement } from "../model/placement";
@@ -20,7 +21,7 @@ import { withPrintableReasons } from "../cluster/nodes/cibSecrets";
 
 /** The state of a cluster at one moment, with everything that is needed to diagnose it. */
 export interface ClusterInspection {
-  /** The node from which the data was read. */
+  /** The node whose view this is. */
   readonly from: string;
   readonly cib: Cib;
   readonly status: ClusterStatus;
@@ -49,7 +50,8 @@ export async function inspectCluster(
   const { view, clusterNode, statusAgeMs } = await readJointView(session);
   try {
     const status = statusAgeMs > maxStatusAgeMs ? await readPartitionStatus(clusterNode) : view.source.status;
-    return { ...(await inspectFromNode(clusterNode, status)), view };
+    const inspection = await askPartitionOf(session, clusterNode, (one) => inspectFromNode(one, status));
+    return { ...inspection, from: clusterNode.node, view };
   } catch (error) {
     if (attemptsLeft > 1 && isNodeLostError(error)) return inspectCluster(session, attemptsLeft - 1);
     throw error;

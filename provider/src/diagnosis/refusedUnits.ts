@@ -2,6 +2,7 @@
 import { observeShared, type ClusterReader } from "../cluster/cibReader";
 import { parseToolOutput } from "../cluster/nodes/nodeSet";
 import { queryNodes } from "../cluster/nodes/onEach";
+import { askPartitionOf } from "../cluster/nodes/partition";
 import { simulate } from "../cluster/simulate";
 import { quoteArgv } from "../common/quote";
 import { withNodesInStandby } from "../model/hypotheticalCluster";
@@ -75,7 +76,8 @@ async function askScheduler(
     ? observeSideOf(await findNode(session, inspection.from))
     : observeShared(session));
   const others = online.filter((other) => other !== node);
-  const text = await simulate(clusterNode, withNodesInStandby(fullXml, others), { execute: true });
+  const cib = withNodesInStandby(fullXml, others);
+  const text = await askPartitionOf(session, clusterNode, (one) => simulate(one, cib, { execute: true }));
   const outcome = parseToolOutput(clusterNode, "crm_simulate", text, parseSimulatedOutcome);
   return (id) => outcome.get(id)?.some(({ nodes }) => nodes.includes(node)) === true;
 }

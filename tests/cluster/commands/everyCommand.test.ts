@@ -62,6 +62,17 @@ test("each command works in the folder of a project", async (t) => {
   await command("explain", async () => {
     assert.equal(await run("explain"), `All is well: smtp-stack on ${node}.\n`);
   });
+  await t.test("explain and status ask another node if the disks of the first one are full", async (t) => {
+    const first = lab.nodes[0]!.name;
+    const folders = "/var/lib/pacemaker/cib /var/tmp /tmp";
+    const fill = `for one in ${folders}; do mount -t tmpfs -o size=4k full $one; head -c 4096 /dev/zero >$one/full; done`;
+    await onNode(lab, first, "/bin/sh", "-ec", fill);
+    t.after(() => onNode(lab, first, "/bin/sh", "-ec", `umount --lazy ${folders}`));
+    await assert.rejects(onNode(lab, first, "crm_simulate", "--live-check", "--run"));
+    assert.equal(await run("explain"), `All is well: smtp-stack on ${node}.\n`);
+    assert.match(await run("explain", "--check"), /^PACEMAKER OK - .* with a standby/);
+    assert.match(await run("status"), new RegExp(`smtp-stack.*${node}`));
+  });
   await command("graph", async () => {
     await run("graph", "--svg", "cluster.svg");
     const svg = readFileSync(join(project.dir, "cluster.svg"), "utf8");

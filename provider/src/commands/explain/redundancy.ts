@@ -1,6 +1,7 @@
 /** Finds the reasons why the next failure would be an outage. */
 import { observe, type ClusterReader } from "../../cluster/cibReader";
 import { parseToolOutput } from "../../cluster/nodes/nodeSet";
+import { askPartitionOf } from "../../cluster/nodes/partition";
 import { readVotes } from "../../cluster/nodes/votes";
 import { simulate } from "../../cluster/simulate";
 import { joinWithAnd } from "../../diagnosis/causes/evidence";
@@ -56,7 +57,7 @@ async function simulateLosses(
   const simulations = listLosses(inspection, explanation, ids).map(async (loss) => {
     const without = [loss.node, ...loss.unfit.keys()];
     const cib = withBans(withNodesInStandby(fullXml, [loss.node]), loss.ids.slice(0, 1), [...loss.unfit.keys()]);
-    const text = await simulate(clusterNode, cib, { execute: true });
+    const text = await askPartitionOf(session, clusterNode, (one) => simulate(one, cib, { execute: true }));
     const outcome = parseToolOutput(clusterNode, "crm_simulate", text, parseSimulatedOutcome);
     const stopped = loss.ids.filter(
       (id) => !outcome.get(id)?.some(({ nodes }) => nodes.some((node) => !without.includes(node))),
