@@ -49,9 +49,16 @@ findHandicaps() {
   missingSourceAddresses | sed 's/^/address /'
   # A relay that has refused mail, and not because of its recipient, would also refuse the notice to the sender.
   relay=$(declared -hx relayhost)
-  if [ -n "$relay" ] && asQueueOwner grep -rhs '^diag_text=5' defer | grep -qvE '^diag_text=5...5\.(1\.[0-6]|2\.)'; then
-    printf 'relay %s\n' "$relay"
-  fi
+  if [ -n "$relay" ] && hasRefusedMessage; then printf 'relay %s\n' "$relay"; fi
+}
+
+# Whether a queued message was refused, and not because of its recipient. A requeue leaves the old id's record behind.
+hasRefusedMessage() {
+  {
+    listMessages
+    asQueueOwner grep -rHs '^diag_text=5' defer | grep -vE '^[^:]*:diag_text=5...5\.(1\.[0-6]|2\.)' |
+      sed -E 's,^[^:]*/([^:/]*):.*,refused \1,'
+  } | awk '$1 == "id" { queued[$2] = 1 } $1 == "refused" && queued[$2] { found = 1 } END { exit !found }'
 }
 
 # Even the longest lifetime would not keep a message of 100 days. Its first record of the type T has its time of arrival.
