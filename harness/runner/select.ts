@@ -8,7 +8,7 @@ import { join } from "node:path";
  */
 export const STANDARD_CLUSTER_TESTS: readonly string[] = [
   "everyType", // each resource type is created, updated, refreshed and deleted; a replacement
-  "life/golden", // an upgrade from each stored state
+  "life/golden", // upgrades from stored states, among them the last release
   "package", // the installs from a git URL and from the tarball
   "smtp-stack", // the main job with a failover, on Debian 12
   "smtp-stack-trixie", // the same on Debian 13

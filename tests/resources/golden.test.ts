@@ -158,7 +158,7 @@ for (const name of recordings)
   });
 
 // The fake cluster cannot create most types, so it answers with the recorded CIB. Writes and the files on the nodes are
-// tested on a real cluster, in tests/cluster/life/golden.test.ts, and so is a state with a Cluster.
+// tested on a real cluster, in tests/cluster/life/upgrades.ts, and so is a state with a Cluster.
 for (const recording of recordings.map(readRecording).filter(({ configurationBefore }) => configurationBefore))
   describe(`the state ${recording.name}`, () => {
     function recorded() {
