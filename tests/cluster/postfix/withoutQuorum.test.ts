@@ -121,7 +121,7 @@ test("a relay without quorum", async (t) => {
     }
     const log = await sh(lab, other, `journalctl --sync; journalctl -t smtp_check --since @${since}`);
     assert.match(log, /is admitted .*other machine NONE/);
-    assert.doesNotMatch(log, /other machine (ANSWERS|FAILS)/);
+    assert.doesNotMatch(log, /is closed/);
   });
 
   await scenario("a stalled corosync moves nothing", (holder, other) =>
