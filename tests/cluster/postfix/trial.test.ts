@@ -563,8 +563,9 @@ touch -d '1 hour ago' *.cf`);
     await shell("rm -f /srv/fifo; mkfifo /srv/fifo");
     const checked = refusalOf({ main: access("texthash:/srv/fifo") });
     await eventually("the trial's smtpd", async () => /smtpd/.test(await leftovers()) || undefined);
-    await shell(`folder=$(echo /run/pulumi-pacemaker-*)
-        kill $(ps -e -o ppid= -o pidns= -o args= -ww | awk -v own="$(ps -o pidns= -p 1)" -v copy="$folder/copy/etc" '$2 == own + 0 && $3 ~ /python/ && index($0, copy) { print $1 }')`);
+    // The command is the parent of the trial's first process, whose arguments are too long for ps.
+    await shell(`trial=$(grep -ls '/run/pulumi-pacemaker-[^ ]*/cop[y]/etc' /proc/[0-9]*/cmdline | cut -d/ -f3 | paste -sd,)
+        kill $(ps -o ppid= --sort=start_time,pid -p "$trial" | head -n 1)`);
     assert.match(await checked, /Python exited with code 1/);
     await eventually("the trial to be gone", async () => (await leftovers()) === "" || undefined);
   });
