@@ -358,7 +358,12 @@ def test_a_test_of_the_gate_sends_at_most_ten_frames_in_a_second(
     world, times = World(monkeypatch, tmp_path), []
     wire, send = world.wire, world.wire.sendto
     wire.has_gateway, wire.neighbours, wire.hosts = has_gateway, NEIGHBOURS, dict.fromkeys(answering, GATEWAY_MAC)
-    wire.sendto = lambda *arguments: (times.append(world.now), send(*arguments))
+
+    def send_and_note(*arguments):
+        times.append(world.now)
+        return send(*arguments)
+
+    monkeypatch.setattr(wire, "sendto", send_and_note)
 
     def tell():
         assert (yield from start_gate(world)) == expected
