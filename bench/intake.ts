@@ -27,11 +27,11 @@ const conditions: Readonly<Record<IntakeFault, Condition>> = {
   "hung policy server": hungServer("postgrey"),
 };
 
-/** Each fault comes right after a check, so that all wait equally long for the next one. */
+/** Each fault comes right after a monitor, so that all wait equally long for the next one. */
 export const awaitEndOfCheck = `timeout 60 bash -c '
-  saved=/run/resource-agents/smtp_check.memory
-  # Release 0.3.0 has no such file, but a process for each monitor.
-  if [ -e $saved ]; then : >/run/awaited; until [ $saved -nt /run/awaited ]; do sleep 0.02; done
+  # Each monitor writes the first of these files, and in releases 0.4.0 to 0.7.0 the second. 0.3.0 has a process for each.
+  for saved in /run/resource-agents/{smtp_agents/smtp_check.settings,smtp_check.memory} ""; do [ -e "$saved" ] && break; done
+  if [ -n "$saved" ]; then : >/run/awaited; until [ $saved -nt /run/awaited ]; do sleep 0.02; done
   else until pidwait -f "[s]mtp_check monitor"; do sleep 0.05; done; fi'`;
 
 /** Returns what could not be measured, and why. */

@@ -36,6 +36,7 @@ const layers = [
   ["trial", "intake", "delivery", "decision"],
   ["tasks", "nexthop"],
   ["check"],
+  ["daemon"],
   ["agent", "rollout"],
 ];
 

@@ -109,7 +109,7 @@ export async function freshLabForChecks(t: TestContext, suite: Suite): Promise<L
   const removeFiles = () =>
     onEveryNode(
       lab,
-      "rm -rf /usr/lib/ocf/*/pulumi-pacemaker /run/resource-agents/smtp_* /etc/systemd/system/postfix*.d",
+      "systemctl stop 'pulumi-pacemaker-*_agents.service'; rm -rf /usr/lib/ocf/*/pulumi-pacemaker /run/resource-agents/smtp_* /etc/systemd/system/postfix*.d",
     );
   await removeFiles();
   t.after(removeFiles);

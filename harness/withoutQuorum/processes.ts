@@ -1,10 +1,10 @@
 /** Finds and signals the daemons of a container from the host, by its cgroups. */
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Lab } from "../../lab";
 import { allProcesses, unifiedCgroup } from "../../lab/cgroups";
 
-/** "agents" stands for the background processes of this package's agents. */
+/** "agents" stands for the daemon of this package's agents. */
 export const services = ["corosync", "pacemaker", "postfix", "agents"] as const;
 export type Service = (typeof services)[number];
 
@@ -13,7 +13,7 @@ export interface Daemon {
   readonly pid: number;
   /** The kernel's name of the process, which has at most 15 characters. */
   readonly command: string;
-  /** The same, or for an agent the name of its file, such as "smtp_check.gatekeeper". */
+  /** The same, or "agents" for their daemon. */
   readonly name: string;
 }
 
@@ -27,28 +27,18 @@ function readProcess(pid: number, file: string): string {
   }
 }
 
-/** Returns the name of the file in which an agent has noted the id of this process. */
-function agentFileOf(pid: number): string {
-  const folder = "root/run/resource-agents";
-  const idOnNode = /^NSpid:.*\s(\d+)$/m.exec(readProcess(pid, "status"))?.[1];
-  try {
-    const files = readdirSync(`/proc/${pid}/${folder}`, { withFileTypes: true }).filter((entry) => entry.isFile());
-    return files.find(({ name }) => readProcess(pid, `${folder}/${name}`).startsWith(`${idOnNode} `))?.name ?? "";
-  } catch {
-    return ""; // The process has already exited, or no agent has run.
-  }
-}
-
-/** Returns the daemons of a service. The agents run in Pacemaker's unit, but are not among its daemons. */
+/** Returns the daemons of a service. That of the agents is the only process of its unit whose parent is systemd. */
 export function daemonsOf(lab: Lab, node: string, service: Service): Daemon[] {
-  const unit = new RegExp(`/${service === "agents" ? "pacemaker" : service}(@-)?\\.service$`, "m");
+  const unit = new RegExp(`/${service === "agents" ? "pulumi-pacemaker-\\w+_agents" : service}(@-)?\\.service$`, "m");
+  const parentOf = (pid: number): number => Number(/^PPid:\s*(\d+)/m.exec(readProcess(pid, "status"))?.[1]);
   return allProcesses(payloadOf(lab, node))
     .filter((pid) => unit.test(readProcess(pid, "cgroup")))
+    .filter((pid) => service !== "agents" || readProcess(parentOf(pid), "comm") === "systemd")
     .map((pid) => {
       const command = readProcess(pid, "comm");
-      return { pid, command, name: service === "agents" ? agentFileOf(pid) : command };
+      return { pid, command, name: service === "agents" ? service : command };
     })
-    .filter(({ name }) => name !== "" && (service === "postfix" || service === "agents" || name.startsWith(service)));
+    .filter(({ name }) => name !== "" && (service === "postfix" || name.startsWith(service)));
 }
 
 /** Signals those of the daemons that still run. */

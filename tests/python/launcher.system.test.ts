@@ -1,8 +1,8 @@
-/** What the installed agents answer and publish when they are broken, on Python 3.6. */
+/** What the installed agents and their daemon answer and publish when they are broken, on Python 3.6. */
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { execFileSync, spawn } from "node:child_process";
+import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { eventually } from "../../harness/cluster/wait";
 import { agentFiles, packagePath, withSource } from "../../provider/src/postfix/agent/files";
@@ -12,13 +12,47 @@ const ids = { check: "smtp_check", service: "smtp_service" };
 const library = packagePath(ids);
 const installed = Object.entries(agentFiles(ids)).map(([path, file]) => withSource({ path, ...file }));
 const agents = {
-  smtp_check: { options: [], module: "check/monitor.py" },
+  smtp_check: { options: ["OCF_CHECK_LEVEL=12"], module: "check/running.py" },
   smtp_grace: { options: ["OCF_RESKEY_task=grace"], module: "tasks/grace.py" },
-  smtp_gate: { options: ["OCF_RESKEY_check=smtp_check"], module: "check/monitor.py" },
+  smtp_gate: { options: ["OCF_RESKEY_check=smtp_check"], module: "check/running.py" },
 };
 
+/** Takes the place of the module of a task, and of that of the check. */
+const moduleWith = (statement: string) => `import os
+from types import SimpleNamespace
+from pulumi_pacemaker.base.children import Children, Errand
+def monitor(*_): ${statement}
+start = stop = monitor
+class RunningCheck:
+    def __init__(self, check, home, report):
+        self.check, self.sickness, self.is_needed = check, SimpleNamespace(is_aside=False), bool
+        self.errand = Errand(Children(), int(os.environ["AGENT_SECONDS"]), lambda: report(self.errand.result()))
+    def coroutines(self): return self.pulse(0) or []
+    def pulse(self, now): self.errand.repeat(monitor)
+    def withdraw(self): pass
+`;
+
+/** Does what systemd does for the daemon's unit. The file "unit" exists while that is loaded, and has the pid. */
+const supervisor = (root: string) => `[ ! -e ${root}/unit ] || exit 1
+  : >${root}/unit
+  for word; do launcher=$previous previous=$word; done
+  setsid sh -c 'for _ in 1 2 3; do
+      "$0" daemon & echo $! >${root}/unit; wait $!; code=$?
+      case $code in 0 | 143) result=success ;; *) result=exit-code ;; esac
+      SERVICE_RESULT=$result EXIT_STATUS=$code "$0" ended
+      [ $result != success ] || break
+    done; rm ${root}/unit' "$launcher" </dev/null >/dev/null 2>&1 &`;
+const systemctl = (root: string) => `echo "$*" >>${root}/systemctl
+  case $1 in
+  show) [ ! -e ${root}/unit ] || echo loaded ;;
+  stop) while [ -e ${root}/unit ]; do kill "$(cat ${root}/unit)"; sleep 0.05; done ;;
+  esac`;
+
 async function install(t: TestContext, id: keyof typeof agents) {
-  t.after(() => call("stop", 1000));
+  t.after(async () => {
+    await call("stop", 1000);
+    await node.exec(["systemctl", "stop"]);
+  });
   const node = await rhel8Node(t);
   const { root, write, stub } = node;
   const { options, module } = agents[id];
@@ -27,7 +61,7 @@ async function install(t: TestContext, id: keyof typeof agents) {
   const edit = (change: (text: string) => string) => write(library, change(readFileSync(join(root, library), "utf8")));
   /** Runs a statement in the place of the agent's work. */
   const setWork = (statement: string) => {
-    const source = JSON.stringify(`def monitor(*_): ${statement}\nstart = stop = monitor\n`);
+    const source = JSON.stringify(moduleWith(statement));
     edit((text) => text.replace(new RegExp(`(?<=/${module}": ).*`), `${source},`));
   };
   const repair = () => {
@@ -39,6 +73,8 @@ async function install(t: TestContext, id: keyof typeof agents) {
   const folder = join(root, "attributes");
   mkdirSync(folder);
   stub("logger", "");
+  stub("systemd-run", supervisor(root));
+  stub("systemctl", systemctl(root));
   for (const tool of ["crm_attribute", "attrd_updater"])
     stub(
       tool,
@@ -56,8 +92,15 @@ async function install(t: TestContext, id: keyof typeof agents) {
   };
   const attributes = () =>
     Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), "utf8")]));
-  const resident = (kind = "resident") => readFileSync(join(root, `state/${id}.${kind}`), "utf8").split(" ")[0]!;
-  return { ...node, edit, resident, setWork, repair, call, attributes };
+  const textOf = (name: string) => (existsSync(join(root, name)) ? readFileSync(join(root, name), "utf8") : "");
+  /** Runs monitors until the condition holds. None of them may fail. */
+  const monitorUntil = async (what: string, holds: () => boolean, timeout?: number) => {
+    const codes = new Set<number>();
+    await eventually(what, async () => (codes.add(await call("monitor", timeout)) && holds()) || undefined);
+    assert.deepEqual([...codes], [0]);
+  };
+  const awaitWork = () => monitorUntil("the daemon's work", () => existsSync(join(root, `state/${id}.working`)));
+  return { ...node, edit, textOf, setWork, repair, call, attributes, monitorUntil, awaitWork };
 }
 
 type Agent = Awaited<ReturnType<typeof install>>;
@@ -76,19 +119,20 @@ for (const id of ["smtp_check", "smtp_grace"] as const)
   for (const [title, published, cause] of faults)
     test(`${id}: no operation fails if ${title}, and that is published until it is over`, needsPython36, async (t) => {
       const agent = await install(t, id);
-      const call = (action: string) => agent.call(action, published === "timeout" ? 1000 : undefined);
+      const timeout = published === "timeout" ? 1000 : undefined;
+      const call = (action: string) => agent.call(action, timeout);
       cause(agent);
       assert.deepEqual([await call("probe"), await call("start"), await call("probe")], [7, 0, 0]);
-      assert.equal(await call("monitor"), 0);
-      if (id === "smtp_check") await hasEnded(agent.resident("detached"));
-      assert.deepEqual(agent.attributes(), { [`${id}_broken`]: published });
+      await agent.monitorUntil("the fault", () => agent.attributes()[`${id}_broken`] === published, timeout);
 
+      await agent.exec(["systemctl", "stop"]);
       agent.repair();
-      assert.equal(await agent.call("monitor"), 0);
+      await agent.awaitWork();
       assert.deepEqual(agent.attributes(), {});
 
       cause(agent);
       assert.deepEqual([await call("monitor"), await call("stop"), await call("probe")], [0, 0, 7]);
+      await eventually("the end of the daemon", () => !existsSync(join(agent.root, "unit")) || undefined);
       assert.deepEqual([agent.attributes(), readdirSync(join(agent.root, "state"))], [{}, []]);
     });
 
@@ -104,8 +148,8 @@ test("a broken check withdraws its verdict, and its stop ends a ban", needsPytho
 });
 
 test("the launcher calls no tool of Pacemaker while the agent keeps working", needsPython36, async (t) => {
-  const { root, call } = await install(t, "smtp_check");
-  await call("monitor");
+  const { root, call, awaitWork } = await install(t, "smtp_check");
+  await awaitWork();
   rmSync(join(root, "asked"));
   await call("monitor");
   assert.equal(existsSync(join(root, "asked")), false);
@@ -118,80 +162,79 @@ test("the status is read from a copy of the CIB if crm_mon does not connect", ne
   setWork(
     `from pulumi_pacemaker.pacemaker import cluster; print(*cluster.Status("", "mx").nodes, file=open("${root}/nodes", "w"), flush=True)`,
   );
-  await call("monitor");
+  await call("start");
   assert.equal(readFileSync(join(root, "nodes"), "utf8"), "a\n");
 });
 
-test("the modules stay in the process group that Pacemaker kills to cancel a monitor", needsPython36, async (t) => {
-  const { root, setWork, call } = await install(t, "smtp_check");
+test("the modules stay in the process group that Pacemaker kills to cancel an operation", needsPython36, async (t) => {
+  const { root, setWork, call } = await install(t, "smtp_grace");
   setWork(`import os; print(os.getpgrp() == os.getpgid(${process.pid}), file=open("${root}/same", "w"), flush=True)`);
-  await call("monitor");
+  await call("start");
   assert.equal(readFileSync(join(root, "same"), "utf8"), "True\n");
 });
 
 const hasEnded = (pid: string) => eventually(`the end of ${pid}`, () => !existsSync(`/proc/${pid}/exe`) || undefined);
 
-test("Pacemaker does not wait for the check's first monitor, and a stop ends it", needsPython36, async (t) => {
-  const { root, setWork, call, attributes } = await install(t, "smtp_check");
-  setWork(`import os, time; print(os.getpid(), end="", file=open("${root}/pid", "a"), flush=True); time.sleep(100)`);
-  for (const action of ["start", "monitor", "monitor"]) assert.equal(await call(action), 0);
-  const pid = await eventually("the monitor", () => readFileSync(join(root, "pid"), "utf8") || undefined);
-  assert.ok(existsSync(`/proc/${pid}/exe`));
-  await call("stop");
-  await hasEnded(pid);
-  assert.deepEqual(attributes(), {});
-});
-
-/** Each monitor notes its process, and fails while the file "fails" exists. */
-async function withResident(t: TestContext) {
+/** Each work notes the daemon's pid in the file "pid", and fails while the file "fails" exists. */
+async function withDaemon(t: TestContext) {
   const agent = await install(t, "smtp_check");
   const { root } = agent;
   agent.setWork(
-    `import os; assert not os.path.exists("${root}/fails"); print(os.getpid(), file=open("${root}/pid", "w"), flush=True)`,
+    `assert not os.path.exists("${root}/fails"); print(os.getppid(), end="", file=open("${root}/pid", "w"), flush=True)`,
   );
-  await agent.call("monitor");
-  return { ...agent, pid: agent.resident() };
+  await agent.awaitWork();
+  return { ...agent, pid: agent.textOf("unit").trim() };
 }
 
-test("a resident process runs the later monitors, and ends with the agent", needsPython36, async (t) => {
-  const { root, call, pid, write } = await withResident(t);
-  await call("monitor");
-  await eventually("its monitor", () => readFileSync(join(root, "pid"), "utf8") === `${pid}\n` || undefined);
+test("one daemon does the work of all monitors, and ends with the check", needsPython36, async (t) => {
+  const { root, call, pid, write, textOf, monitorUntil } = await withDaemon(t);
+  rmSync(join(root, "pid"));
+  await monitorUntil("its work", () => textOf("pid") === pid);
   write("state/smtp_check.other.started", "");
   await call("stop");
   await hasEnded(pid);
   assert.deepEqual(readdirSync(join(root, "state")), ["smtp_check.other.started"]);
 });
 
-for (const [title, cause] of [
-  ["fails", ({ write }: Agent) => write("fails", "")],
-  ["finds another package", ({ setWork }: Agent) => setWork("raise KeyError()")],
-] as const)
-  test(`a resident process that ${title} ends, and the next monitor reports the fault`, needsPython36, async (t) => {
-    const agent = await withResident(t);
+test("a failure of the work is published, and the same daemon goes on", needsPython36, async (t) => {
+  const { root, pid, write, textOf, attributes, monitorUntil, awaitWork } = await withDaemon(t);
+  write("fails", "");
+  await monitorUntil("the fault", () => attributes().smtp_check_broken === "error");
+  rmSync(join(root, "fails"));
+  await awaitWork();
+  assert.deepEqual([attributes(), textOf("unit").trim()], [{}, pid]);
+});
+
+for (const [title, cause, timeout] of [
+  ["is killed", ({ pid }) => process.kill(Number(pid), "SIGKILL")],
+  ["finds another package", ({ edit }) => edit((text) => `${text}\n`)],
+  ["gets other settings", () => undefined, 90_000],
+] as [string, (agent: Agent & { pid: string }) => unknown, number?][])
+  test(`a daemon that ${title} is replaced, and no fault is published`, needsPython36, async (t) => {
+    const agent = await withDaemon(t);
+    rmSync(join(agent.root, "asked"));
     cause(agent);
-    await agent.call("monitor");
-    await hasEnded(agent.pid);
-    await agent.call("monitor");
-    assert.deepEqual(agent.attributes(), { smtp_check_broken: "error" });
+    await agent.monitorUntil("another daemon", () => ![agent.pid, ""].includes(agent.textOf("pid")), timeout);
+    assert.equal(existsSync(join(agent.root, "asked")), false);
   });
 
-test("a resident process is replaced if it is overdue, or if the operation changes", needsPython36, async (t) => {
-  const { root, call, pid, resident, write } = await withResident(t);
-  const file = "state/smtp_check.resident";
-  write(file, readFileSync(join(root, file), "utf8").replace(/^(\d+ \d+) \d+/, "$1 0"));
-  await call("monitor");
-  await hasEnded(pid);
-  const second = resident();
-  await call("monitor", 90_000);
-  await hasEnded(second);
-  assert.notEqual(resident(), second);
+test("a corosync that the daemon has stopped goes on when the daemon ends", needsPython36, async (t) => {
+  const { call, write, textOf } = await withDaemon(t);
+  write("state/smtp_agents/aside", "");
+  await call("stop");
+  assert.match(textOf("systemctl"), /^kill --signal CONT corosync.service$/m);
+});
+
+test("the first monitor removes what another release has left of the check", needsPython36, async (t) => {
+  const { root, write, awaitWork } = await install(t, "smtp_check");
+  for (const ending of ["started", "orders", "brief"]) write(`state/smtp_check.${ending}`, "");
+  await awaitWork();
+  assert.deepEqual(readdirSync(join(root, "state")), ["smtp_agents", "smtp_check.started", "smtp_check.working"]);
 });
 
 test("the attribute of the gate ends when the check breaks, and when it stops", needsPython36, async (t) => {
   const { write, stub, call, attributes } = await install(t, "smtp_check");
   stub("pcs", "");
-  write("state/smtp_check.gatekeeper", "");
   write("attributes/smtp_check_gate", "served");
   await call("monitor");
   assert.deepEqual(attributes(), { smtp_check_broken: "no-python" });
@@ -205,21 +248,24 @@ const recordedCib = (name: string) => readFileSync(join(__dirname, `../onCall/fi
 /** cibadmin answers from the CIB with libxml2, as the real one does. The check has started. */
 async function installGate(t: TestContext, cib = recordedCib("trixie/takeover")) {
   const agent = await install(t, "smtp_gate");
-  const { root, write, stub } = agent;
+  const { root, write, stub, textOf } = agent;
   const query = `import sys, lxml.etree; sys.exit(0 if lxml.etree.parse("${write("cib.xml", cib)}").xpath(sys.argv[-1]) else 105)`;
   stub("cibadmin", `exec ${agent.python} -c '${query}' "$@"`);
   stub("logger", `echo "$*" >>${root}/log`);
   stub("pcs", "");
   write("state/smtp_check.started", "");
   const request = join(root, "state/smtp_check.gate-request");
-  const textOf = (name: string) => (existsSync(join(root, name)) ? readFileSync(join(root, name), "utf8") : "");
 
-  /** The process runs the script at each signal of the launcher. */
-  const startGatekeeper = async (script = `echo answered >${root}/answer; rm ${request}`) => {
-    const register = `echo $$ $(cut -d' ' -f22 /proc/$$/stat) >${root}/state/smtp_check.gatekeeper`;
-    const child = spawn("sh", ["-c", `trap '${script}' URG; ${register}; while sleep 0.05; do :; done`]);
-    t.after(() => child.kill());
-    await eventually("the gatekeeper", () => textOf("state/smtp_check.gatekeeper") || undefined);
+  /** The process runs the script at the pulse of the launcher. */
+  const startGatekeeper = (script = `echo answered >${root}/answer; rm ${request}`) => {
+    const pulse = join(dirname(write("state/smtp_agents/smtp_check.works", "")), "pulse");
+    execFileSync("mkfifo", [pulse]);
+    const pipe = openSync(pulse, "r+");
+    const child = spawn("sh", ["-c", `read -r _; ${script}`], { stdio: [pipe, "ignore", "ignore"] });
+    t.after(() => {
+      child.kill();
+      closeSync(pipe);
+    });
   };
   const start = async () => ({
     code: await agent.call("start"),
@@ -251,7 +297,7 @@ for (const suite of ["bookworm", "trixie"]) {
   for (const [title, cib, wasAnswered] of cibs)
     test(`${suite}: the gate ${wasAnswered ? "waits" : "does not ask"} if ${title}`, needsPython36, async (t) => {
       const { startGatekeeper, start } = await installGate(t, cib);
-      await startGatekeeper();
+      startGatekeeper();
       assert.deepEqual(await start(), { ...passed, wasAnswered });
     });
 }
@@ -286,6 +332,6 @@ test("the gate waits for a gatekeeper that the first monitor has yet to start", 
 
 test("the gate starts if the gatekeeper never answers", needsPython36, async (t) => {
   const { startGatekeeper, start } = await installGate(t);
-  await startGatekeeper(":");
+  startGatekeeper(":");
   assert.deepEqual(await start(), unanswered);
 });

@@ -17,7 +17,7 @@ def node(monkeypatch):
     servers, kill = [], Mock()
     monkeypatch.setattr(daemons, "ANSWER_SECONDS", 0.5)
     monkeypatch.setattr(daemons, "os", Mock(kill=kill))
-    monkeypatch.setattr(daemons, "syslog", Mock())
+    monkeypatch.setattr(daemons, "log", Mock())
 
     def run(answering, hung, of_other_user=()):
         names, lines = [*answering, *hung], []

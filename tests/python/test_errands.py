@@ -1,63 +1,21 @@
 """The work that the gatekeeper leaves to child processes."""
 
-import json
-import os
-import select
 from types import SimpleNamespace
 
 import pytest
 from wire import ORDERS
 
-from pulumi_pacemaker.base.bounded import UNTESTED
 from pulumi_pacemaker.check import errands
-from pulumi_pacemaker.check.errands import Errand, exchange_with_pacemaker, takes_mail
-from pulumi_pacemaker.check.gatekeeping import orders_from
+from pulumi_pacemaker.check.errands import exchange_with_pacemaker, takes_mail
 from pulumi_pacemaker.decision.facts import Fault
 from pulumi_pacemaker.decision.grades import Grade
 from pulumi_pacemaker.pacemaker import cluster
-
-
-def awaited(errand):
-    assert select.select(errand.readers(), [], [], 60)[0]
-    return errand.result()
-
-
-def test_an_errand_has_one_child_and_does_not_wait_for_it():
-    errand, (reader, writer) = Errand(60), os.pipe()
-    errand.repeat(lambda: os.read(reader, 5).decode(), 0)
-    errand.repeat(lambda: "second", 0)
-    assert errand.result() is None
-    os.write(writer, b"first")
-    assert (awaited(errand), errand.result(), errand.readers()) == ("first", None, [])
-    os.close(reader)
-    os.close(writer)
-
-
-def test_the_next_child_waits_for_the_pause_unless_the_last_result_was_discarded():
-    errand = Errand(60)
-    errand.repeat(lambda: "first", 60)
-    errand.discard()
-    assert awaited(errand) is None
-    errand.repeat(lambda: "second", 60)
-    assert awaited(errand) == "second"
-    errand.repeat(lambda: "third", 60)
-    assert errand.readers() == []
-
-
-def test_an_exception_in_the_child_is_a_result():
-    errand = Errand(60)
-    errand.repeat(lambda: 1 / 0, 0)
-    assert awaited(errand) == UNTESTED
 
 
 @pytest.mark.parametrize("grade, expected", [(None, True), (Grade.PORT, True), (Grade.INTAKE, False)])
 def test_a_postfix_takes_mail_while_it_serves_any_client(monkeypatch, grade, expected):
     monkeypatch.setattr(errands, "probe", lambda *_: (grade and Fault("refused", grade), []))
     assert takes_mail(ORDERS.request, ORDERS.unit) == expected
-
-
-def test_the_orders_survive_their_file():
-    assert orders_from(json.dumps(ORDERS)) == ORDERS
 
 
 def status_with(c='online="true" type="member"', holder="", **gates):

@@ -1,10 +1,9 @@
-"""Runs the gatekeeper's loop with its real sensors, on a fake clock, network, Pacemaker and Postfix.
+"""Runs the gatekeeper's steps with its real sensors, on a fake clock, network, Pacemaker and Postfix.
 
 Each test is a generator that changes the world, and yields the seconds for which the gatekeeper then runs.
 """
 
-import json
-import os
+from concurrent.futures import Future
 from types import SimpleNamespace
 from unittest.mock import Mock
 
@@ -24,17 +23,20 @@ from wire import (
     request,
 )
 
-from pulumi_pacemaker.base.bounded import UNTESTED
-from pulumi_pacemaker.check import errands, gatekeeper
+from pulumi_pacemaker.base import children
+from pulumi_pacemaker.check import gatekeeper
 from pulumi_pacemaker.decision.facts import Settings
-from pulumi_pacemaker.network import kernel
+from pulumi_pacemaker.network import allowance
+from pulumi_pacemaker.network.announcer import Announcer
 
 SETTINGS = Settings("mx", "ip", 2, 1, 2, True, True, True)
 TICK_SECONDS = 0.05
 
 
-class Finished(Exception):
-    pass
+def at_once(_children, work, _seconds):
+    future: Future[object] = Future()
+    future.set_result(work())
+    return future
 
 
 class World:
@@ -44,24 +46,19 @@ class World:
         self.has_pacemaker = self.serves = self.other_greets = True
         # What the gatekeeper of the other machine sends once a second.
         self.others_frames = []
-        self.orders, self.has_ended, self.duplicates = ORDERS, False, Mock()
+        self.orders, self.duplicates = ORDERS, Mock()
         self.kill_hung_daemons = Mock()
-        self.nothing = os.open(os.devnull, os.O_RDONLY)
-        clock = SimpleNamespace(monotonic=lambda: self.now, sleep=self.wait)
+        clock = SimpleNamespace(monotonic=lambda: self.now)
         monkeypatch.setenv("OCF_RESKEY_CRM_meta_on_node", "a")
         monkeypatch.setenv("HA_RSCTMP", str(folder))
-        monkeypatch.setattr(kernel, "subscribe", Mock())
-        monkeypatch.setattr(errands, "time", clock)
-        monkeypatch.setattr(errands, "Step", lambda work, _: SimpleNamespace(reader=self.nothing, result=work))
+        monkeypatch.setattr(children, "time", clock)
+        monkeypatch.setattr(allowance, "time", clock)
+        monkeypatch.setattr(children.Children, "start", at_once)
         for name, value in dict(
             time=clock,
-            select=SimpleNamespace(select=self.select),
-            os=Mock(pipe2=lambda _: (-1, -1)),
-            signal=Mock(),
-            syslog=Mock(),
+            log=Mock(),
             duplicates=self.duplicates,
             kill_hung_daemons=self.kill_hung_daemons,
-            packets_of=lambda _: ["the tables have changed"],
             exchange_with_pacemaker=self.exchange,
             takes_mail=lambda request, _: self.other_greets if request.role == "remote" else self.serves,
         ).items():
@@ -72,14 +69,10 @@ class World:
             self.wire.waiting += self.others_frames
         self.now += seconds
 
-    def select(self, _readers, _writers, _errors, seconds):
-        self.wait(min(seconds, TICK_SECONDS) + 1e-6)
-        return [], [], []
-
     def exchange(self, _attribute, _node, value, _address):
         self.exchanges += 1
         if not self.has_pacemaker:
-            return UNTESTED
+            return children.Failure()
         self.published = value
         return [value, self.missing_nodes, False]
 
@@ -97,34 +90,26 @@ class World:
         return sent.count(announcement(OWN_MAC))
 
     def run(self, story):
-        """Returns at the end of the story, or of the gatekeeper."""
-        until = self.now
-
-        def read_brief():
-            nonlocal until
+        until, keeper = self.now, None
+        while True:
             if self.now >= until:
                 seconds = next(story, None)
                 if seconds is None:
-                    raise Finished
+                    return
                 until = self.now + seconds
             if self.has_pacemaker and self.now >= self.orders.at + SETTINGS.interval:
                 self.orders = ORDERS._replace(at=self.now, serves=self.serves, published=self.published)
-            return json.dumps(self.orders), self.has_pacemaker
-
-        try:
-            gatekeeper.Gatekeeper("check", SETTINGS).keep(read_brief)
-        except Finished:
-            return
-        finally:
-            os.close(self.nothing)
-        self.has_ended = True
+            announcer = Announcer(allowance.Allowance())
+            keeper = keeper or gatekeeper.Gatekeeper("check", SETTINGS, self.orders, self.wire.tables(), announcer)
+            keeper.follow(self.orders)
+            keeper.follow_tables(self.wire.tables())
+            self.wait(min(max(0, keeper.step() - self.now), TICK_SECONDS) + 1e-6)
 
 
 def story(tell):
     def test(monkeypatch, tmp_path):
         world = World(monkeypatch, tmp_path)
         world.run(tell(world))
-        assert not world.has_ended
 
     return test
 
@@ -261,13 +246,6 @@ def test_a_new_gatekeeper_withdraws_the_ban_of_the_last_one_in_a_whole_cluster(w
     assert world.published == ""
 
 
-def test_without_monitors_the_gatekeeper_of_a_standby_ends(monkeypatch, tmp_path):
-    world = World(monkeypatch, tmp_path)
-    world.has_pacemaker = False
-    world.run(iter([5]))
-    assert world.has_ended
-
-
 @story
 def test_a_standby_looks_for_hung_daemons_only_after_the_announcements_have_ended(world):
     yield 30
@@ -352,7 +330,7 @@ NEIGHBOURS = [f"198.51.100.{host}" for host in range(101, 109)]
         pytest.param(True, [], "cut-off", id="nobody answers"),
     ],
 )
-def test_a_test_of_the_gate_sends_at_most_ten_frames_in_a_second(
+def test_a_test_of_the_gate_sends_at_most_nine_frames_in_a_second(
     monkeypatch, tmp_path, has_gateway, answering, expected
 ):
     world, times = World(monkeypatch, tmp_path), []
@@ -370,4 +348,4 @@ def test_a_test_of_the_gate_sends_at_most_ten_frames_in_a_second(
         yield 10
 
     world.run(tell())
-    assert max(sum(first <= one < first + 1 for one in times) for first in times) <= 10
+    assert max(sum(first <= one < first + 1 for one in times) for first in times) <= 9

@@ -1,5 +1,9 @@
 """What the gatekeeper's sensors make of the frames at the address."""
 
+import socket
+import struct
+from unittest.mock import Mock
+
 import pytest
 from wire import (
     ADDRESS,
@@ -24,6 +28,7 @@ from wire import (
 from pulumi_pacemaker.check.sights import Pace, Sights
 from pulumi_pacemaker.decision.gate import Rival
 from pulumi_pacemaker.network import kernel
+from pulumi_pacemaker.network.announcer import Announcer
 from pulumi_pacemaker.network.frames import packed
 from pulumi_pacemaker.network.lookout import Frame, Lookout, frame_of
 
@@ -94,24 +99,31 @@ def test_own_and_short_packets_are_no_sign_of_life(wire):
     assert (lookout.has_heard, lookout.claimant) == (False, None)
 
 
-def test_each_machine_among_the_neighbours_counts_once(monkeypatch):
-    entries = [(PEER, "a"), (ADDRESS, "b"), ("198.51.100.13", "a"), ("fe80::1", "c"), (CLIENT, "d")]
-    table = [{"dst": host, "dev": "eth1", "lladdr": mac} for host, mac in entries]
-    table += [{"dst": GATEWAY, "dev": "eth1"}, {"dst": "203.0.113.1", "dev": "eth0", "lladdr": "e"}]
-    monkeypatch.setattr(kernel, "ip", lambda *_: table)
-    assert sorted(kernel.known_neighbours("eth1", 4, [ADDRESS])) == ["198.51.100.13", CLIENT]
+def test_each_machine_that_has_answered_is_one_neighbour(monkeypatch):
+    def entry(host, mac=b"", number=LINK.number, state=2):
+        family = socket.AF_INET6 if ":" in host else socket.AF_INET
+        values = [(1, socket.inet_pton(family, host)), (2, mac)][: 1 + bool(mac)]
+        parts = [struct.pack("HH", 4 + len(one), kind) + one + bytes(-len(one) % 4) for kind, one in values]
+        return struct.pack("B3xiH2x", family, number, state) + b"".join(parts)
+
+    table = [entry(ADDRESS, b"aaaaaa"), entry(CLIENT, b"cccccc"), entry("2001:db8::12", b"dddddd")]
+    table += [entry("198.51.100.12", b"aaaaaa"), entry("198.51.100.13", b"aaaaaa"), entry(GATEWAY, state=0x20)]
+    table += [entry("203.0.113.1", b"eeeeee", number=1), entry("224.0.0.22", b"ffffff", state=0x40)]
+    monkeypatch.setattr(kernel, "dump", lambda *_: table)
+    assert sorted(kernel.known_neighbours(LINK, 4, [ADDRESS])) == ["198.51.100.13", CLIENT]
 
 
 class Rounds:
     """Asks and listens once a second, like the gatekeeper."""
 
     def __init__(self, wire):
-        self.wire, self.now, self.sights = wire, NOW, Sights(ORDERS, PATIENCE)
+        self.wire, self.now, self.sights = wire, NOW, Sights(ADDRESS, PATIENCE, Announcer(Mock(room=lambda: 9)))
+        self.change_link()
         self.sights.forget(self.now)
 
     def hear(self, *packets):
         self.now += 1
-        self.sights.ask(PACE, self.now)
+        self.sights.ask(PACE)
         self.wire.waiting += packets
         self.sights.listen(self.now)
 
@@ -123,7 +135,7 @@ class Rounds:
 
     def change_link(self, **fields):
         self.wire.link = self.wire.link._replace(**fields)
-        self.sights.update(ORDERS, self.wire.tables())
+        self.sights.update(ORDERS.scope, self.wire.tables())
 
 
 SOUND, HUNG = [answer(MAC), request(MAC), announcement(MAC)], [answer(MAC), request(MAC)]
@@ -213,7 +225,7 @@ def test_the_holder_asks_from_its_own_address_and_announces_each_address_that_it
     rounds = Rounds(wire)
     rounds.hear()
     wire.sent.clear()
-    rounds.sights.ask(PACE, rounds.now)
+    rounds.sights.ask(PACE)
     rounds.sights.announce()
     assert wire.sent == [arp(1, OWN_MAC, OWN, ADDRESS), announcement(OWN_MAC)]
     wire.hold(ADDRESS, SECOND)

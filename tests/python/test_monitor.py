@@ -1,12 +1,13 @@
 """The monitor with prepared answers of Pacemaker and systemd: when it tests Postfix, and what it asks of Pacemaker."""
 
-import syslog
+import asyncio
 import time
 
 import pytest
 
-from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.check import attempts, monitor, notes, recovery
+from pulumi_pacemaker.base import log
+from pulumi_pacemaker.base.children import Children
+from pulumi_pacemaker.check import attempts, monitor, notes, recovery, step
 from pulumi_pacemaker.check.probe import Problem
 from pulumi_pacemaker.pacemaker import cluster
 
@@ -20,8 +21,20 @@ COLOCATED = CLONES + '<constraints><rsc_colocation rsc="m" with-rsc="d" score="I
 EARLIER, LATER = (f'<resources><group id="g">{one}</group></resources>' for one in (DOVECOT + MX, MX + DOVECOT))
 
 
+class InProcess(Children):
+    """The prepared answers live in this process. They do not change the version of the CIB."""
+
+    def start(self, work, _seconds):
+        if "status" in self.cache.entries:
+            self.cache.entries["status"] = (None, *self.cache.entries["status"][1:])
+        future = asyncio.get_event_loop().create_future()
+        future.set_result(work())
+        return future
+
+
 class OneNode:
     def __init__(self):
+        self.running = None
         self.configuration, self.dovecot, self.unit, self.unit_seconds = EARLIER, "Started", "active", 100
         self.problem, self.on_fail, self.attributes, self.events = None, "", {}, []
 
@@ -56,7 +69,11 @@ class OneNode:
 
     def monitor(self, **changes):
         vars(self).update(changes, events=[])
-        monitor.monitor("check", Cache())
+        loop = asyncio.new_event_loop()
+        asyncio.set_event_loop(loop)
+        self.running = self.running or monitor.Monitor(step.Stepper("check", InProcess()))
+        loop.run_until_complete(self.running.run())
+        loop.close()
         return " ".join(self.events)
 
 
@@ -65,10 +82,10 @@ def node(monkeypatch, tmp_path):
     one = OneNode()
     monkeypatch.setattr(cluster, "run", one.run)
     monkeypatch.setattr(attempts, "probe", one.probe)
-    monkeypatch.setattr(syslog, "syslog", lambda *_: None)
+    monkeypatch.setattr(log, "SOCKET", str(tmp_path / "log"))
     monkeypatch.setenv("HA_RSCTMP", str(tmp_path))
     options = dict(service="mx", address="ip", ip="::1", port="25", timeout="0", failures="2")
-    for name, value in dict(options, CRM_meta_on_node="a", CRM_meta_interval="5000").items():
+    for name, value in dict(options, CRM_meta_on_node="a", CRM_meta_interval="5000", CRM_meta_timeout="60000").items():
         monkeypatch.setenv(f"OCF_RESKEY_{name}", value)
     return one
 

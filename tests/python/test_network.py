@@ -1,6 +1,7 @@
 """Tests the network's sensor, and the grades of its reports, on a simulated network."""
 
 import unittest
+from types import SimpleNamespace
 from typing import Any, List, Set
 from unittest.mock import patch
 
@@ -9,6 +10,7 @@ import pytest
 from pulumi_pacemaker.decision.grades import Grade
 from pulumi_pacemaker.decision.reach import grade_network
 from pulumi_pacemaker.network import attachment, kernel, sensor
+from pulumi_pacemaker.network.allowance import Allowance
 from pulumi_pacemaker.network.attachment import Attachment
 from pulumi_pacemaker.network.kernel import Route
 
@@ -34,14 +36,16 @@ class SensorTest(unittest.TestCase):
         ).start()
         patch("pulumi_pacemaker.network.frames.Port.answers", lambda _: self.asked & self.alive).start()
         patch("pulumi_pacemaker.network.kernel.neighbours", lambda _: []).start()
-        patch("pulumi_pacemaker.network.kernel.read_tables").start()
-        self.sensor = sensor.Sensor(3, 10)
+        self.now = 0.0
+        patch("pulumi_pacemaker.network.allowance.time", SimpleNamespace(monotonic=lambda: self.now)).start()
+        self.sensor = sensor.Sensor(kernel.Tables({}, []), Allowance(), 3, 10)
 
     def fault(self, routes: List[Any], peer: Any, rounds: int = 12, nic: str = "", **link: Any) -> Any:
         eth1 = kernel.Link("eth1", 2, ["UP"], b"123456", {OWN: 24})._replace(**link)
         self.sensor.tables = kernel.Tables({"eth1": eth1}, routes)
         self.sensor.update(attachment.Scope({ADDRESS: nic}, [ADDRESS], ["10.9.0.0/16"]), [{ADDRESS: peer}])
         for _ in range(rounds):
+            self.now += 0.25
             self.sensor.next_round()
         return self.sensor.report()[ADDRESS].fault
 
@@ -87,6 +91,16 @@ class SensorTest(unittest.TestCase):
         self.assertEqual(self.fault([SUBNET], FLAT_PEER, 2), "")
         self.assertEqual(self.fault([SUBNET], FLAT_PEER, 1), "silent")
         self.assertEqual(self.fault([SUBNET], FLAT_PEER._replace(fault="silent", witnesses=[CLIENT])), "")
+
+    def test_many_silent_hosts_take_turns_within_the_allowance(self):
+        witnesses = [f"198.51.100.{host}" for host in range(101, 113)]
+        self.alive, rounds = {witnesses[-1]}, []
+        for _ in range(20):
+            spent = list(self.sensor.allowance.times)
+            fault = self.fault([SUBNET, DEFAULT], ROUTED_PEER._replace(witnesses=witnesses), 1)
+            rounds.append(len(self.asked) * (spent != list(self.sensor.allowance.times)))
+        self.assertLessEqual(max(sum(rounds[first : first + 4]) for first in range(20)), 9)
+        self.assertEqual((fault, self.sensor.hearings["eth1"].silence), ("", 0))
 
     def test_silence_proves_nothing_without_a_host_to_ask(self) -> None:
         self.alive.clear()

@@ -47,8 +47,8 @@ def test_an_address_is_demoted_only_where_that_changes_the_source(entries, is_pr
     assert sources.is_preferred(entries, held, own) == is_preferred
 
 
-def test_a_missing_own_address_is_kept_until_it_has_been_absent_for_long_with_a_carrier(tmp_path, monkeypatch):
-    notes = Notes("check", tmp_path)
+def test_a_missing_own_address_is_kept_until_it_has_been_absent_for_long_with_a_carrier(monkeypatch):
+    notes = Notes({})
 
     def at(seconds, entries, with_carrier):
         monkeypatch.setattr(time, "monotonic", lambda: seconds)

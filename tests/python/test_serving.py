@@ -5,7 +5,6 @@ from pathlib import Path
 
 import pytest
 
-from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.check.observing import read_facts
 from pulumi_pacemaker.decision.facts import Settings
 from pulumi_pacemaker.pacemaker import cluster
@@ -29,7 +28,7 @@ def status_of(monkeypatch, suite, edit=EDITS["listed first"], name="takeover"):
 
 
 def facts_on(status, node):
-    return read_facts(status, "smtp_check", node, Settings("smtp_service", "smtp_ip", 5, 5, 2, True, True), Cache())
+    return read_facts(status, "smtp_check", node, Settings("smtp_service", "smtp_ip", 5, 5, 2, True, True))
 
 
 @each_release

@@ -3,7 +3,7 @@
 import socket
 from typing import List
 
-from pulumi_pacemaker.check.gatekeeping import Orders
+from pulumi_pacemaker.check.gatekeeper import Orders
 from pulumi_pacemaker.intake.visit import Request
 from pulumi_pacemaker.network import frames, kernel
 from pulumi_pacemaker.network.attachment import Scope

@@ -21,7 +21,7 @@ const daemons = {
   corosync: ["corosync"],
   pacemaker: ["pacemakerd", "pacemaker-based"],
   postfix: ["master", "qmgr"],
-  agents: ["smtp_check.gatekeeper"],
+  agents: ["agents"],
 };
 const power = (node: string): Fault => ({ kind: "power", node });
 const split = (...sides: string[][]): Fault => ({ kind: "heartbeats", sides });

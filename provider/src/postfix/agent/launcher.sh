@@ -2,53 +2,74 @@
 # The OCF agent that Pacemaker calls. files.ts defines "package", "task", "find_python" and "metadata" before it.
 
 # A failed operation could move Postfix or get the node fenced. This script therefore answers Pacemaker itself, and
-# publishes a failure of the Python modules in the node attribute RESOURCE_broken. Each monitor tries them again.
+# publishes a failure of the Python modules in the node attribute RESOURCE_broken. The stack's daemon does the work of
+# the monitors, and daemon/agents.py has its side of the files in DAEMON_HOME.
 resource=${0##*/}
 action=${1-}
 node=${OCF_RESKEY_CRM_meta_on_node-}
 state=${HA_RSCTMP:-/run/resource-agents}
 started=$state/$resource.started
-fresh=$state/$resource.fresh
 # This file exists while the attribute is known to be absent, so that a monitor which works need not ask.
 working=$state/$resource.working
+agents=${package:?}
+agents=${agents##*/}
+unit=pulumi-pacemaker-${agents%.py}.service
+export AGENT="$resource" DAEMON_HOME="$state/${agents%.py}"
+settings=$DAEMON_HOME/$resource.settings
+pulse=$DAEMON_HOME/pulse
 
-# The state folder is in memory, and so takes temporary files while the disk is full or read-only.
-export PATH=/usr/sbin:/usr/bin:/sbin:/bin TMPDIR="$state"
-# The folder is shared with other agents, and any user could lock a file in it that they can read.
+# This folder is in memory, and so takes temporary files while the disk is full or read-only.
+export PATH=/usr/sbin:/usr/bin:/sbin:/bin TMPDIR=/dev/shm
+# The state folder is shared with other agents, and any user could lock a file in it that they can read.
 umask 077
 
-# A resident process serves only the operation that has started it. Python is killed while there is time to answer.
+# Python is killed while there is time to answer.
 seconds=$((${OCF_RESKEY_CRM_meta_timeout:-60000} / 1000))
-export AGENT_SECONDS=$((seconds > 30 ? seconds - 15 : (seconds + 1) / 2))
-export AGENT_OPERATION="${OCF_RESKEY_CRM_meta_interval-}/$seconds/${OCF_CHECK_LEVEL-}/${DRAIN_SETTINGS-}"
+AGENT_SECONDS=$((seconds > 30 ? seconds - 15 : (seconds + 1) / 2))
 
 # The argument is an action other than the one that Pacemaker has called.
 run_modules() {
-  # Pacemaker cancels a monitor by killing its process group, which timeout would leave without --foreground.
-  [ -s "${package:?}" ] &&
+  # Pacemaker cancels an operation by killing its process group, which timeout would leave without --foreground.
+  [ -s "$package" ] &&
     LC_ALL=C.UTF-8 timeout --foreground -s KILL "$AGENT_SECONDS" "$(find_python)" -IS "$package" "$resource" "${1:-$action}"
 }
 
-# Sets "born" to the start time of a process. Fails if it has ended.
-read_birth() {
-  { read -r fields <"/proc/$1/stat"; } 2>/dev/null || return
-  # shellcheck disable=SC2086
-  set -- ${fields##*)}
-  [ "$1" != Z ] && born=${20}
+# The file is overwritten in place, which needs no free space.
+store_settings() {
+  text=
+  for name in AGENT AGENT_SECONDS task DRAIN_SETTINGS OCF_ROOT OCF_CHECK_LEVEL; do
+    eval "text=\"\${text}$name=\${$name-}
+\""
+  done
+  for name in task service address ip port ports timeout failures CRM_meta_on_node CRM_meta_on_node_uuid \
+    CRM_meta_interval CRM_meta_timeout; do
+    eval "text=\"\${text}OCF_RESKEY_$name=\${OCF_RESKEY_$name-}
+\""
+  done
+  printf '%s\n' "$text" 1<>"$settings"
 }
 
-# Takes the ending of a file that `register` of background.py has written, and sets a variable for each of its fields.
-is_alive() {
-  { read -r pid birth deadline operation <"$state/$resource.$1"; } 2>/dev/null && read_birth "$pid" && [ "$born" = "$birth" ]
+# Takes the line. Opened for reading too, the pipe never makes this wait for the daemon.
+send_pulse() { [ -p "$pulse" ] && echo "$1" 1<>"$pulse"; }
+
+# Pacemaker does not wait for the start. "Before" makes the daemon outlast Pacemaker when the node shuts down.
+start_daemon() {
+  timeout 10 systemd-run --quiet --no-block --collect --unit "$unit" --description "The agents of ${OCF_RESKEY_service-}" \
+    --setenv "HA_RSCTMP=$state" -p Type=notify -p WatchdogSec=10 -p TimeoutStartSec=60 -p TimeoutStopSec=2 \
+    -p Restart=on-failure -p StartLimitBurst=3 -p LimitCORE=0 -p "SyslogIdentifier=${agents%.py}" \
+    -p "Before=pacemaker.service pacemaker_remote.service" -p "ExecStopPost=-$0 ended" "$0" daemon 2>/dev/null ||
+    [ "$(timeout 10 systemctl show --value --property LoadState "$unit")" = loaded ]
 }
 
-# Kills a background process and its process group. The pid is named too, because setsid may not have run yet.
-end_process() { ! is_alive "$1" || kill -s KILL -- "$pid" "-$pid" 2>/dev/null; }
-
-# Has the resident process run the monitor. This starts no program.
-signal_resident() {
-  [ -e "$working" ] && is_alive resident && [ "$operation" = "$AGENT_OPERATION" ] &&
-    IFS=. read -r now _ </proc/uptime && [ "$now" -le "$deadline" ] && kill -s URG "$pid"
+# systemd runs this after each end of the daemon. One that has failed before any work was done counts as broken.
+clean_up_daemon() {
+  [ ! -e "$DAEMON_HOME/aside" ] || systemctl kill --signal CONT corosync.service
+  for file in "$DAEMON_HOME"/*.settings; do
+    [ "${SERVICE_RESULT-}" = success ] || [ "${EXIT_STATUS-}" = 75 ] || [ ! -e "$file" ] ||
+      [ -e "${file%.*}.works" ] || true >"${file%.*}.error"
+  done
+  rm -f "$pulse" "$DAEMON_HOME/aside" "$DAEMON_HOME"/*.works
+  rmdir "$DAEMON_HOME" 2>/dev/null
 }
 
 # Takes a node, the name of an attribute, and options of crm_attribute.
@@ -62,7 +83,7 @@ is_health_check() { [ "${task:?}" = check ]; }
 
 # Whether the scheduler has a node for the address and Postfix on which the check has not failed.
 is_served() (
-  plan=$state/$resource.plan
+  plan=$(mktemp) || exit
   trap 'rm -f "$plan"' EXIT
   timeout 10 crm_simulate --live-check --simulate --save-output "$plan" >/dev/null 2>&1 || exit
   nodes_of() { CIB_file=$plan crm_resource --quiet --locate --resource "$1" 2>/dev/null; }
@@ -87,13 +108,9 @@ will_return() {
   cib_has "//*[@uname='$node']//nvpair[@name='shutdown' and @value!='0' or @name='standby' and (@value='on' or @value='true')]"
 }
 
-# Takes the exit code of the modules. `agentFaults` in model/healthCheck.ts has the values of the attribute.
-report_fault() {
-  case $1 in
-  126 | 127) fault=no-python ;;
-  124 | 137) fault=timeout ;;
-  *) fault=error ;;
-  esac
+# `agentFaults` in model/healthCheck.ts has the values of the attribute.
+publish_fault() {
+  fault=$1
   rm -f "$working"
   [ "$(attribute "$node" "${resource}_broken" --query)" != "$fault" ] || return
   attribute "$node" "${resource}_broken" --update "$fault"
@@ -101,7 +118,7 @@ report_fault() {
     withdraw _findings _hops
     is_banned || withdraw '' _grade _reason
   fi
-  timeout 2 logger -p daemon.err -t "$resource" "the agent does not work: $fault (exit code $1)"
+  timeout 2 logger -p daemon.err -t "$resource" "the agent does not work: $fault"
 }
 
 # Whether the task "grace" stops because the health check has banned this node for a failure. Clients then need not wait
@@ -114,19 +131,54 @@ is_failover() {
 
 mark_started() { [ -e "$started" ] || { (umask 022 && mkdir -p "$state") && true >"$started"; }; }
 
-run_monitor() {
-  if run_modules; then
-    [ -e "$working" ] || { attribute "$node" "${resource}_broken" --delete && true >"$working"; }
-  else
-    report_fault $?
-    # A gatekeeper that still works publishes its attribute again.
-    [ ! -e "$state/$resource.gatekeeper" ] || withdraw _gate
-    # The end of a ban could move the stack back, so the ban stays until this node is needed.
-    if is_health_check && is_banned && ! is_served; then
-      lasting_ban --delete
-      withdraw '' _grade _reason
-    fi
+report_fault() {
+  publish_fault "$1"
+  is_health_check || return
+  # A gatekeeper that still works publishes its attribute again.
+  case ${OCF_CHECK_LEVEL-} in *2) withdraw _gate ;; esac
+  # The end of a ban could move the stack back, so the ban stays until this node is needed.
+  if is_banned && ! is_served; then
+    lasting_ban --delete
+    withdraw '' _grade _reason
   fi
+}
+
+# Takes the ending of a file that is kept.
+forget_files() {
+  kept=${1-}
+  set --
+  for file in "$state/$resource".*; do
+    # An id may have a dot, so the pattern also finds the files of other resources.
+    [ "${file%.*}" != "$state/$resource" ] || [ "${file##*.}" = "$kept" ] || set -- "$@" "$file"
+  done
+  rm -f "$@"
+}
+
+# While the daemon runs and the agent works, this starts no program.
+run_monitor() {
+  if [ ! -e "$settings" ]; then
+    mkdir -p "$DAEMON_HOME"
+    ! is_health_check || forget_files started
+  fi
+  if ! store_settings 2>/dev/null; then
+    report_fault error
+  elif ! send_pulse "$resource" && ! command -v "$(find_python)" >/dev/null; then
+    report_fault no-python
+  elif ! { [ -p "$pulse" ] || { [ -s "$package" ] && start_daemon; }; } || [ -e "${settings%.*}.error" ]; then
+    report_fault error
+  elif [ -e "${settings%.*}.timeout" ]; then
+    report_fault timeout
+  elif [ -e "${settings%.*}.works" ] && [ ! -e "$working" ]; then
+    attribute "$node" "${resource}_broken" --delete && true >"$working"
+  fi
+}
+
+# Returns when the daemon does no more work for this agent.
+leave_daemon() {
+  [ ! -e "$settings" ] || flock --timeout 15 "$settings" rm -f "$settings"
+  ! is_health_check || timeout 10 systemctl stop "$unit" 2>/dev/null
+  rm -f "$settings" "${settings%.*}.works" "${settings%.*}.error" "${settings%.*}.timeout"
+  rmdir "$DAEMON_HOME" 2>/dev/null
 }
 
 # Whether a cluster node is not a full member. Pacemaker 2.1.7 and later write a time or 0 in place of the words.
@@ -136,27 +188,21 @@ lacks_node() {
 }
 
 # Waits until the gatekeeper of the health check has decided, and the CIB has any ban that follows. If the check does not
-# work, the address starts. After a boot, the first monitor of the check may still have to start the gatekeeper.
+# work, the address starts. After a boot, the first monitor of the check may still have to start the daemon.
 await_gatekeeper() {
   resource=${OCF_RESKEY_check-}
   request=$state/$resource.gate-request
   [ -e "$state/$resource.started" ] && true >"$request" || return
-  if is_alive gatekeeper; then kill -s URG "$pid"; fi
+  send_pulse ''
   IFS=. read -r now _ </proc/uptime
   end=$((now + 10))
   while [ -e "$request" ] && [ "$now" -lt "$end" ]; do
-    is_alive gatekeeper || [ -z "$(attribute "$node" "${resource}_broken" --query)" ] || break
+    [ -e "$DAEMON_HOME/$resource.works" ] || [ -z "$(attribute "$node" "${resource}_broken" --query)" ] || break
     sleep 0.02
     IFS=. read -r now _ </proc/uptime
   done
   [ ! -e "$request" ] || timeout 2 logger -p daemon.err -t "$resource" "the gatekeeper has not answered, so the gate is open"
   rm -f "$request"
-}
-
-# Runs a monitor for which Pacemaker does not wait.
-detach_monitor() {
-  setsid "$0" detached </dev/null >/dev/null 2>&1 &
-  read_birth $! && echo "$! $born" >"$state/$resource.detached"
 }
 
 # The gate needs no Python, so that a planned move does not wait for it.
@@ -179,13 +225,7 @@ esac
 case $action in
 start)
   mark_started
-  # Other starts may wait for the first monitor. The file "fresh" makes the health check run that monitor in the
-  # background, and makes the other agents skip it.
-  { is_health_check || [ "$task" = drain ] || run_modules; } && true >"$fresh"
-  ;;
-detached)
-  action=monitor
-  run_monitor
+  is_health_check || [ "$task" = drain ] || run_modules
   ;;
 monitor)
   if [ "${OCF_RESKEY_CRM_meta_interval:-0}" = 0 ]; then
@@ -193,37 +233,20 @@ monitor)
     exit 0
   fi
   mark_started
-  if [ -e "$fresh" ] && rm "$fresh"; then
-    ! is_health_check || detach_monitor
-  elif ! is_alive detached && ! signal_resident; then
-    end_process resident
-    run_monitor
-  fi
+  run_monitor
   ;;
 stop)
-  end_process detached
-  end_process resident
-  end_process watcher
-  end_process gatekeeper
-  end_process reporter
-  end_process hop-tester
+  leave_daemon
   if is_health_check; then
     [ "$(lasting_ban --query)" != banned ] || will_return || lasting_ban --delete
-    withdraw '' _grade _reason _alerts _findings _network _hops
-    [ ! -e "$state/$resource.gatekeeper" ] || withdraw _gate
+    withdraw '' _grade _reason _alerts _findings _network _hops _gate
     timeout 10 nft delete table inet "pulumi-pacemaker-$resource-source" 2>/dev/null
     [ ! -e "$state/$resource.temporary" ] || will_return || run_modules release
   elif ! is_failover; then
     run_modules
   fi
   [ -e "$working" ] || attribute "$node" "${resource}_broken" --delete
-  for file in "$state/$resource".*; do
-    # An id may have a dot, so the pattern also finds the files of other resources.
-    name=${file%.draft}
-    [ "${name%.*}" != "$state/$resource" ] || set -- "$@" "$file"
-  done
-  shift
-  rm -f "$@"
+  forget_files
   ;;
 prepare)
   # Postfix's unit runs this before each start. A failover waits for Python only if some node is outdated.
@@ -232,7 +255,8 @@ prepare)
   ;;
 validate-all) ;;
 meta-data) metadata ;;
-deliver) exec env LC_ALL=C.UTF-8 "$(find_python)" -IS "$package" "$resource" "$action" ;;
+ended) clean_up_daemon ;;
+deliver | daemon) exec env LC_ALL=C.UTF-8 "$(find_python)" -IS "$package" "$resource" "$action" ;;
 *) exit 3 ;;
 esac
 exit 0

@@ -1,14 +1,33 @@
-"""Writes errors to the system log."""
+"""Writes to the system log. syslog(3) would wait for a journald that hangs, so a line is dropped in that case."""
 
+import contextlib
+import os
+import socket
 import sys
-import syslog
+from syslog import LOG_DAEMON, LOG_ERR
+
+SOCKET = "/dev/log"
 
 
-def log_exception(message: str, priority: int = syslog.LOG_ERR) -> None:
-    """Logs the exception that is being handled. An entry has one line, so the traceback takes several."""
+def log(priority: int, text: str) -> None:
+    """The tag is the id of the agent's resource, which launcher.sh exports."""
+    line = f"<{LOG_DAEMON | priority}>{os.environ.get('AGENT', 'pulumi-pacemaker')}: {text}".replace("\0", "?")
+    with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as channel:
+        channel.sendto(line.encode("utf-8", "replace"), socket.MSG_DONTWAIT, SOCKET)
+
+
+def describe_exception() -> str:
+    """The exception that is being handled, and from the second line on its traceback."""
     # A move waits for the start of an agent, so this module is loaded only after an error.
     import traceback
 
-    syslog.syslog(priority, f"{message}: {sys.exc_info()[1]!r}")
-    for line in traceback.format_exc().splitlines():
-        syslog.syslog(priority, line.encode("utf-8", "replace").decode().replace("\0", "?"))
+    return f"{sys.exc_info()[1]!r}\n{traceback.format_exc()}"
+
+
+def log_lines(priority: int, text: str) -> None:
+    for line in text.splitlines():
+        log(priority, line)
+
+
+def log_exception(message: str, priority: int = LOG_ERR) -> None:
+    log_lines(priority, f"{message}: {describe_exception()}")

@@ -3,19 +3,15 @@
 Nothing in the cluster depends on this attribute. contrib/prometheus/mail.rules.yml has the rules for its words.
 """
 
-import contextlib
 import os
-import syslog
 from typing import Callable, List, Optional
 from xml.etree.ElementTree import Element
 
 from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.base.log import log_exception
 from pulumi_pacemaker.base.units import Provided, refusal_of
 from pulumi_pacemaker.delivery.report import is_passive, waiting_mail
 from pulumi_pacemaker.delivery.stalls import Survey
-from pulumi_pacemaker.pacemaker import background, cluster, companions, fencing
-from pulumi_pacemaker.pacemaker.ocf import state_folder
+from pulumi_pacemaker.pacemaker import cluster, companions, fencing
 from pulumi_pacemaker.postfix import queued
 from pulumi_pacemaker.postfix.configuration import read_configuration
 from pulumi_pacemaker.postfix.instance import setting
@@ -49,19 +45,8 @@ def has_refused_unit(status: cluster.Status, service: str) -> bool:
     return any(refusal_of(one, Provided(units, companions.mounts(status, service))) for one in units)
 
 
-def publish_later(check: str, node: str, published: str, find: Callable[[], List[str]]) -> None:
-    """A long queue or log must not delay the check, so another process reads them. There is one at a time."""
-
-    def work() -> None:
-        try:
-            os.nice(10)
-            words = " ".join(find())
-            if words != published:
-                cluster.publish(attribute_of(check), node, words)
-        except Exception:
-            log_exception(f"{attribute_of(check)} is out of date", syslog.LOG_WARNING)
-
-    file = state_folder() / f"{check}.reporter"
-    if background.note_of(file) is None:
-        with contextlib.suppress(OSError):
-            background.spawn(lambda: background.register(file, "alerts"), work)
+def publish(check: str, node: str, published: str, find: Callable[[], List[str]]) -> None:
+    os.nice(10)
+    words = " ".join(find())
+    if words != published:
+        cluster.publish(attribute_of(check), node, words)

@@ -3,12 +3,13 @@
 import re
 import syslog
 import time
-from typing import List
+from typing import List, NamedTuple
 
 from pulumi_pacemaker.base.bounded import HUNG
+from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.check import comparison, recovery
 from pulumi_pacemaker.check.notes import Notes
-from pulumi_pacemaker.check.probe import Problem, probe
+from pulumi_pacemaker.check.probe import Problem, master_pid, probe
 from pulumi_pacemaker.check.step import Stepper
 from pulumi_pacemaker.decision.evidence import Evidence, State
 from pulumi_pacemaker.decision.facts import Attempt, Fault, Role
@@ -18,9 +19,16 @@ from pulumi_pacemaker.intake.visit import Request
 from pulumi_pacemaker.pacemaker import companions
 from pulumi_pacemaker.pacemaker.ocf import option, state_folder
 
-# The pause between two thorough tests of a node that passes.
+# The pause between two thorough tests of a node that passes, and the same on an idle one. Postfix logs each of them.
 THOROUGH_SECONDS = 30
+IDLE_THOROUGH_SECONDS = 1800
 LONGEST_REASON = 200
+
+
+class Occasion(NamedTuple):
+    # Whether the node has lately had neither a client nor a change of the cluster.
+    is_idle: bool = False
+    is_suspected: bool = False
 
 
 class Attempts:
@@ -28,7 +36,10 @@ class Attempts:
         self.stepper = stepper
         self.notes = notes
         self.settings, self.node = stepper.settings, stepper.node
-        self.is_group_complete = True
+
+    def master(self) -> int:
+        """The pid that Postfix's master had after the last attempt, or 0."""
+        return int(self.notes.facts.get("master", 0))
 
     def unit(self) -> str:
         return self.stepper.status.unit_of(self.settings.service)
@@ -39,11 +50,12 @@ class Attempts:
         others = companions.find(status.cib, service)
         is_running = node in status.running
         unready = {one for one in others if is_running and not companions.is_ready(status, one, node)}
-        self.is_group_complete = not unready
+        self.notes.facts["is complete"] = not unready
         # A start has its own timeout, so the limit of the wait does not apply to it.
         awaited = self.notes.wait_for(unready) | {one for one in unready if companions.is_starting(status, one, node)}
-        if awaited:
-            syslog.syslog(syslog.LOG_INFO, f"the check of {service} waits for {', '.join(sorted(awaited))}")
+        if awaited and awaited != self.notes.facts.get("unready"):
+            log(syslog.LOG_INFO, f"the check of {service} waits for {', '.join(sorted(awaited))}")
+        self.notes.facts["unready"] = awaited
         if is_running:
             return Role.NONE if awaited else Role.RUNNING
         if not self.settings.tests_intake or status.is_cloned or not status.running:
@@ -61,25 +73,31 @@ class Attempts:
     def declared_ports(self, role: Role) -> List[int]:
         """A port may belong to another member of the group. `healthCheckMeta` in model/healthCheck.ts has the name."""
         declared = self.stepper.status.meta(self.stepper.check, "listening-ports")
-        return list(map(int, re.findall(r"\d+", declared))) if role is Role.RUNNING and self.is_group_complete else []
+        return list(map(int, re.findall(r"\d+", declared))) if self.runs_whole_group(role) else []
 
-    def make(self, role: Role, evidence: Evidence, due: float) -> Attempt:
+    def runs_whole_group(self, role: Role) -> bool:
+        return role is Role.RUNNING and bool(self.notes.facts["is complete"])
+
+    def make(self, role: Role, evidence: Evidence, due: float, occasion: Occasion) -> Attempt:
         began, request, declared = time.monotonic(), self.request(role), self.declared_ports(role)
         # An update may declare a port before Postfix gets it, so only a port that has been open can fail.
         known = self.notes.facts.get("ports", [])
         wanted = dict.fromkeys([request.port, *declared] if role is Role.RUNNING else [])
         opened = [one for one in wanted if one in known or is_open(request.address, one)]
-        if role is Role.RUNNING and self.is_group_complete:
+        if self.runs_whole_group(role):
             self.notes.facts["ports"] = opened
         # A node that fails deletes the passes of the others, so the pass to which the address moves is thorough.
-        is_thorough = self.notes.is_due("thorough", THOROUGH_SECONDS if evidence.state is State.PASSED else 0)
+        is_routine = evidence.state is State.PASSED and not occasion.is_suspected
+        pause = IDLE_THOROUGH_SECONDS if occasion.is_idle else THOROUGH_SECONDS
+        is_thorough = self.notes.is_due("thorough", pause if is_routine else 0)
         is_retry = evidence.fault is not None or evidence.misses > 0
         request = request._replace(ports=opened, is_thorough=is_thorough, is_retry=is_retry, is_quiet=not is_retry)
         request = request._replace(is_repeated=not is_retry and self.settings.failures > 1)
-        problem, doubts = probe(request, self.unit(), self.notes.visits, self.stepper.cache, due)
+        problem, doubts = probe(request, self.unit(), self.notes.visits(), self.stepper.cache, due)
+        self.notes.facts["master"] = master_pid(self.unit(), self.stepper.cache)
         doubts += [f"nothing listens on port {one}" for one in declared if one not in opened]
         if problem:
-            syslog.syslog(syslog.LOG_WARNING, f"the check of {self.settings.service} failed: {problem.text}")
+            log(syslog.LOG_WARNING, f"the check of {self.settings.service} failed: {problem.text}")
         return Attempt(began, self.fault_of(problem, request) if problem else None, printable("; ".join(doubts)))
 
     def fault_of(self, problem: Problem, request: Request) -> Fault:

@@ -1,4 +1,4 @@
-"""What the watcher of the network needs to know of the cluster. It looks again when a monitor finds a change."""
+"""What the watcher of the network needs to know of the cluster."""
 
 import ipaddress
 import json

@@ -4,11 +4,14 @@ IPaddr2 fails if another machine answers for the address, also one that takes no
 node. Its option nodad would avoid that, but a change of an option restarts the address.
 """
 
+import signal
+import sys
 import syslog
 import time
 from pathlib import Path
 from typing import Dict
 
+from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.network import kernel
 from pulumi_pacemaker.network.attachment import holder_of
 from pulumi_pacemaker.pacemaker import background
@@ -18,11 +21,14 @@ POLL_SECONDS = 0.5
 
 
 def suspend_detection(interfaces: Dict[str, str]) -> None:
-    """Takes the interface of each address. Another process restores the settings, also if this one is killed."""
+    """Takes the interface of each address. Another process restores the settings, also if systemd ends the daemon."""
     files = [Path("/proc/sys/net/ipv6/conf", one, "accept_dad") for one in {"all", *interfaces.values()}]
     original = {file: file.read_text() for file in files if file.exists() and int(file.read_text()) > 0}
 
     def suspend() -> None:
+        signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+        for one in (signal.SIGTERM, signal.SIGABRT):
+            signal.signal(one, lambda *_: sys.exit())
         for file in original:
             file.write_text("0")
 
@@ -41,7 +47,7 @@ def suspend_detection(interfaces: Dict[str, str]) -> None:
         try:
             background.spawn(suspend, restore_later)
         except OSError:
-            syslog.syslog(syslog.LOG_WARNING, "accept_dad cannot be set, so the start of an IPv6 address may fail")
+            log(syslog.LOG_WARNING, "accept_dad cannot be set, so the start of an IPv6 address may fail")
 
 
 def are_held(interfaces: Dict[str, str]) -> bool:

@@ -1,10 +1,8 @@
-"""Work of the gatekeeper that can block. Each errand runs in a child process, so the gatekeeper never waits for it."""
+"""Work of the gatekeeper that can block, and so runs in a child process."""
 
-import select
 import time
-from typing import Any, Callable, List, Optional
+from typing import List
 
-from pulumi_pacemaker.base.bounded import Step
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.check.probe import probe
 from pulumi_pacemaker.decision.gate import SERVED
@@ -13,36 +11,6 @@ from pulumi_pacemaker.intake.visit import Request
 from pulumi_pacemaker.pacemaker import cluster
 
 POLL_SECONDS = 0.02
-
-
-class Errand:
-    """At most one child runs at a time."""
-
-    def __init__(self, seconds: float) -> None:
-        self.seconds = seconds
-        self.step: Optional[Step] = None
-        self.began = -seconds
-        self.is_wanted = False
-
-    def repeat(self, work: Callable[[], object], pause: float) -> None:
-        """Starts the work, unless it runs or has begun within the pause."""
-        if self.step is None and time.monotonic() >= self.began + pause:
-            self.step, self.began, self.is_wanted = Step(work, self.seconds), time.monotonic(), True
-
-    def discard(self) -> None:
-        """The result of a child that runs is dropped, and the next one starts without a pause."""
-        self.began, self.is_wanted = -self.seconds, False
-
-    def readers(self) -> List[int]:
-        return [self.step.reader] if self.step else []
-
-    def result(self) -> Any:
-        """Returns None unless a child has just ended. It ends itself after its time, with a result of `Step`."""
-        if self.step is None or not select.select(self.readers(), [], [], 0)[0]:
-            return None
-        step, self.step = self.step, None
-        result = step.result()
-        return result if self.is_wanted else None
 
 
 def takes_mail(request: Request, unit: str) -> bool:

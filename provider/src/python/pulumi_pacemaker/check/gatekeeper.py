@@ -1,31 +1,36 @@
-"""The process that senses, decides and acts for the gate of a stack with `waitForQuorum: false`.
+"""Senses, decides and acts for the gate of a stack with `waitForQuorum: false`.
 
 The other nodes take its announcements as the sign that this node serves. It therefore never waits for Pacemaker, and
 outlives it for as long as the node has the address.
 """
 
-import os
-import select
-import signal
+import contextlib
+import math
 import syslog
 import time
-from typing import Callable, Optional, Tuple
+from typing import NamedTuple, Optional
 
+from pulumi_pacemaker.base.alarm import Alarm
+from pulumi_pacemaker.base.children import Children, Errand
+from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.check import duplicates
-from pulumi_pacemaker.check.errands import Errand, exchange_with_pacemaker, takes_mail
-from pulumi_pacemaker.check.gatekeeping import Orders, attribute_of, orders_from
-from pulumi_pacemaker.check.notes import remove
+from pulumi_pacemaker.check.errands import exchange_with_pacemaker, takes_mail
 from pulumi_pacemaker.check.sights import Pace, Sights
 from pulumi_pacemaker.decision.facts import Settings
 from pulumi_pacemaker.decision.gate import Gate, Membership, Position, Rival, Sight, announces, decide_gate, gate_from
-from pulumi_pacemaker.network import kernel
-from pulumi_pacemaker.network.frames import packets_of
+from pulumi_pacemaker.intake.visit import Request
+from pulumi_pacemaker.network.allowance import MOST_FRAMES
+from pulumi_pacemaker.network.announcer import Announcer
+from pulumi_pacemaker.network.attachment import Scope
+from pulumi_pacemaker.network.kernel import Tables
 from pulumi_pacemaker.pacemaker.daemons import kill_hung_daemons
 from pulumi_pacemaker.pacemaker.ocf import option, state_folder
 
 # Clients wait for the first test. A closed gate is in less of a hurry, and so outlasts a few lost frames.
-PACES = {Position.ASKING: Pace(0.08, 4), Position.CLOSED: Pace(0.25, 5)}
+PACES = {Position.ASKING: Pace(0.1, 3), Position.CLOSED: Pace(0.25, 5)}
 USUAL_PACE = Pace(1, 2, hosts=4)
+# A round needs room for this many frames.
+ROUND_FRAMES = 2
 # A machine on the link answers within this time.
 ANSWER_SECONDS = 0.03
 # A round that is this late shows that the machine was paused.
@@ -39,47 +44,57 @@ MARGIN_SECONDS = 1
 OUTAGE_SECONDS = 4
 
 
+def attribute_of(check: str) -> str:
+    return f"{check}_gate"
+
+
+class Orders(NamedTuple):
+    """What the rest of the check knows. The gatekeeper goes on with the last of these when Pacemaker hangs or ends."""
+
+    # When the check has last been sure of Postfix and of the CIB, and whether Postfix then served any client.
+    at: float
+    serves: bool
+    published: str
+    unit: str
+    request: Request
+    scope: Scope
+    lacks_node: bool = False
+
+
 class Gatekeeper:
-    def __init__(self, check: str, settings: Settings) -> None:
+    def __init__(self, check: str, settings: Settings, orders: Orders, tables: Tables, announcer: Announcer) -> None:
         self.check = check
         self.settings = settings
+        self.orders = orders
         self.node = option("CRM_meta_on_node")
         self.patience = settings.interval + settings.failures * settings.timeout + MARGIN_SECONDS
         # launcher.sh creates this file in the start of the gate, and waits until it is gone.
         self.request = state_folder() / f"{check}.gate-request"
-        self.exchange, self.own_test, self.remote_test = Errand(10), Errand(120), Errand(2 * self.patience)
+        # It rings when the next step is due.
+        self.alarm = Alarm(0)
+        self.exchange, self.own_test, self.remote_test, self.unblocking = (
+            Errand(Children(), seconds, self.alarm.set) for seconds in (10, 120, 2 * self.patience, 30)
+        )
         self.membership, self.missing_nodes = Membership.UNKNOWN, 0
+        self.gate, self.published = gate_from(orders.published), orders.published
         # The tests of this node's Postfix that have failed in a row.
-        self.misses = 0
+        self.misses = 0 if orders.serves else settings.failures
         self.next_round = self.served_at = time.monotonic()
-        self.unblocking = Errand(30)
-
-    def keep(self, read_brief: Callable[[], Tuple[str, bool]]) -> None:
-        """`read_brief` returns the orders, and whether monitors still follow."""
-        changes, (signals, writer) = kernel.subscribe(), os.pipe2(os.O_NONBLOCK)
-        signal.signal(signal.SIGURG, lambda *_: None)
-        signal.set_wakeup_fd(writer)
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGURG])
-        self.orders = orders_from(read_brief()[0])
-        self.sights = Sights(self.orders, self.patience)
-        self.gate, self.published = gate_from(self.orders.published), self.orders.published
-        self.misses = 0 if self.orders.serves else self.settings.failures
+        # While a round waits for its answers: until when, and how late it has begun.
+        self.answered_at, self.lateness = -math.inf, -1.0
+        self.allowance = announcer.allowance
+        self.sights = Sights(orders.request.address, self.patience, announcer)
+        self.sights.update(orders.scope, tables)
         self.sights.forget(time.monotonic())
-        while True:
-            text, is_monitored = read_brief()
-            if not is_monitored and not self.sights.is_held():
-                return
-            self.follow(orders_from(text))
-            self.step()
-            readers = [signals, changes.fileno(), *(one for errand in self.errands() for one in errand.readers())]
-            ready = select.select(readers, [], [], max(0.0, self.next_round - time.monotonic()))[0]
-            if signals in ready:
-                os.read(signals, 4096)
-            if list(packets_of(changes)):
-                self.sights.update(self.orders, kernel.read_tables())
 
-    def errands(self) -> Tuple[Errand, ...]:
-        return self.exchange, self.own_test, self.remote_test, self.unblocking
+    async def keep(self) -> None:
+        while True:
+            await self.alarm.wait()
+            self.alarm.set(self.step())
+
+    def follow_tables(self, tables: Tables) -> None:
+        self.sights.update(self.orders.scope, tables)
+        self.alarm.set()
 
     def follow(self, orders: Orders) -> None:
         earlier, self.orders = self.orders, orders
@@ -88,17 +103,29 @@ class Gatekeeper:
             if self.gate.position in (Position.OPEN, Position.ADMITTED, Position.HOLDING):
                 self.published = orders.published
         if orders.scope != earlier.scope:
-            self.sights.update(orders, self.sights.tables)
+            self.sights.update(orders.scope, self.sights.tables)
 
-    def step(self) -> None:
-        position, pace = self.gate.position, PACES.get(self.gate.position, USUAL_PACE)
-        lateness = time.monotonic() - self.next_round
-        if lateness >= 0:
-            self.next_round = time.monotonic() + pace.seconds
-            if position not in (Position.OPEN, Position.ADMITTED):
-                self.next_round = self.sights.ask(pace, time.monotonic())
-                time.sleep(ANSWER_SECONDS)
-        now = time.monotonic()
+    def step(self) -> float:
+        """Returns the time of the next step."""
+        now, pace = time.monotonic(), PACES.get(self.gate.position, USUAL_PACE)
+        if now >= self.next_round and self.allowance.room() < ROUND_FRAMES:
+            self.next_round = self.allowance.moment_for(ROUND_FRAMES)
+        elif now >= self.next_round:
+            self.lateness, self.next_round = now - self.next_round, now + pace.seconds
+            if self.gate.position not in (Position.OPEN, Position.ADMITTED):
+                self.sights.ask(pace)
+                self.answered_at = now + ANSWER_SECONDS
+        if now < self.answered_at:
+            self.allowance.reserved = MOST_FRAMES
+            return self.answered_at
+        lateness, self.lateness = self.lateness, -1
+        self.judge(pace, lateness, now)
+        self.allowance.reserved = MOST_FRAMES if self.gate.position is Position.ASKING else ROUND_FRAMES
+        return self.next_round
+
+    def judge(self, pace: Pace, lateness: float, now: float) -> None:
+        """`lateness` is negative unless a round has just ended."""
+        position = self.gate.position
         self.sights.listen(now)
         self.collect_results(now)
         sight = Sight(
@@ -119,7 +146,8 @@ class Gatekeeper:
             # Only the request of this round shows that no other machine has taken over.
             self.sights.announce()
         if sight.is_asked and self.gate.position is not Position.ASKING and self.published == self.gate.attribute():
-            remove(self.request)
+            with contextlib.suppress(FileNotFoundError):
+                self.request.unlink()
         self.start_errands(sight, now)
         self.unblock_pacemaker(sight, now)
 
@@ -134,7 +162,7 @@ class Gatekeeper:
             duplicates.suspend_detection(self.sights.ipv6_interfaces())
         if earlier.position is not Position.OPEN or position is not Position.HOLDING:
             words = f"membership {sight.membership.name}, other machine {sight.rival.name}, network {sight.has_network}"
-            syslog.syslog(syslog.LOG_NOTICE, f"the gate of {self.settings.address} is {position.value} ({words})")
+            log(syslog.LOG_NOTICE, f"the gate of {self.settings.address} is {position.value} ({words})")
 
     def collect_results(self, now: float) -> None:
         answer, is_serving = self.exchange.result(), self.own_test.result()
@@ -170,7 +198,6 @@ class Gatekeeper:
 
     def unblock_pacemaker(self, sight: Sight, now: float) -> None:
         """A kill needs two proofs: no node serves, and the daemon does not answer."""
-        self.unblocking.result()
         if sight.is_held:
             is_outage = not sight.serves or sight.has_network is False
         else:

@@ -10,13 +10,14 @@ import time
 from typing import Dict
 
 from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.base.log import log_exception
+from pulumi_pacemaker.base.log import log, log_exception
 from pulumi_pacemaker.decision.facts import Facts
 from pulumi_pacemaker.decision.hops import Admission, Answer, Answers, callers, is_called, refused_routes
+from pulumi_pacemaker.delivery import retries
 from pulumi_pacemaker.delivery.hops import hop_in
-from pulumi_pacemaker.pacemaker import background, cluster, companions, ties
-from pulumi_pacemaker.pacemaker.ocf import state_folder
-from pulumi_pacemaker.postfix import queued
+from pulumi_pacemaker.nexthop import pacing, trial
+from pulumi_pacemaker.pacemaker import cluster, companions, ties
+from pulumi_pacemaker.postfix import queued, refusals
 from pulumi_pacemaker.postfix.instance import folder_of, setting
 
 # The pause between two looks at whether a trial is due, and the same while another node waits for one.
@@ -65,11 +66,6 @@ def has_trouble(queue: str, is_refused: bool) -> bool:
 
 
 def review(check: str, status: cluster.Status, facts: Facts, folder: str, cache: Cache) -> Answers:
-    # A move waits for the first monitor, so these modules are loaded only here.
-    from pulumi_pacemaker.delivery import retries
-    from pulumi_pacemaker.nexthop import pacing, trial
-    from pulumi_pacemaker.postfix import refusals
-
     if not facts.settings.tests_intake or not pacing.can_try() or lacks_route(status, facts):
         refusals.keep_refused(folder, [])
         return {}
@@ -92,7 +88,7 @@ def review(check: str, status: cluster.Status, facts: Facts, folder: str, cache:
         answers[result.name] = Answer(admission, result.is_certain, after)
         if admission != (before.admission if before else Admission.FULL):
             words = "serves this node" if admission == Admission.FULL else f"does not serve this node: {result.reason}"
-            syslog.syslog(syslog.LOG_WARNING, ascii(f"the next hop {result.next_hop} {words}")[1:-1])
+            log(syslog.LOG_WARNING, ascii(f"the next hop {result.next_hop} {words}")[1:-1])
     refused = refused_routes(answers, others)
     servers = [hop_in(one.reason) for one in results if one.name in refused and one.outcome != trial.UNREACHABLE]
     refusals.keep_refused(folder, [one.name for one in servers if one])
@@ -102,21 +98,13 @@ def review(check: str, status: cluster.Status, facts: Facts, folder: str, cache:
     return answers
 
 
-def publish_later(check: str, status: cluster.Status, facts: Facts, cache: Cache) -> None:
-    """A slow next hop must not delay the check, so another process tries it. There is one at a time."""
-
-    def work() -> None:
-        try:
-            folder = folder_of(status.unit_of(facts.settings.service), cache)
-            answers = review(check, status, facts, folder, cache) if folder else {}
-        except Exception:
-            log_exception("the next hops could not be tried", syslog.LOG_WARNING)
-            answers = {}
-        if answers != facts.own.hops:
-            text = json.dumps(answers, separators=(",", ":"), sort_keys=True)
-            cluster.publish(attribute_of(check), facts.own.name, text if answers else None)
-
-    file = state_folder() / f"{check}.hop-tester"
-    if background.note_of(file) is None:
-        with contextlib.suppress(OSError):
-            background.spawn(lambda: background.register(file, "hops"), work)
+def publish(check: str, status: cluster.Status, facts: Facts, cache: Cache) -> None:
+    try:
+        folder = folder_of(status.unit_of(facts.settings.service), cache)
+        answers = review(check, status, facts, folder, cache) if folder else {}
+    except Exception:
+        log_exception("the next hops could not be tried", syslog.LOG_WARNING)
+        answers = {}
+    if answers != facts.own.hops:
+        text = json.dumps(answers, separators=(",", ":"), sort_keys=True)
+        cluster.publish(attribute_of(check), facts.own.name, text if answers else None)

@@ -1,87 +1,90 @@
-"""One monitor of the health check: it tests Postfix for as long as the decision asks for that."""
+"""Tests Postfix when that is due, and for as long as the decision asks for that."""
 
+import asyncio
 import time
-from typing import List, Tuple
+from functools import partial
+from typing import Optional, Tuple
 
-from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.check import alerts, comparison, hops, outdated, recovery, replicas, unblock
-from pulumi_pacemaker.check.attempts import Attempts
-from pulumi_pacemaker.check.gatekeeping import Gatekeeping, Orders
+from pulumi_pacemaker.check import comparison, recovery
+from pulumi_pacemaker.check.attempts import Attempts, Occasion
 from pulumi_pacemaker.check.notes import Notes
-from pulumi_pacemaker.check.sending import Sending
-from pulumi_pacemaker.check.step import Stepper
-from pulumi_pacemaker.check.watching import Watching
+from pulumi_pacemaker.check.pace import Pace
+from pulumi_pacemaker.check.step import STEP_SECONDS, Stepper
+from pulumi_pacemaker.check.suspicion import Suspicion
 from pulumi_pacemaker.decision.decide import Decision
 from pulumi_pacemaker.decision.evidence import State
 from pulumi_pacemaker.decision.facts import Attempt, Facts, Role
-from pulumi_pacemaker.decision.grades import Grade, serves_nobody
-from pulumi_pacemaker.decision.hops import refused_routes
+from pulumi_pacemaker.decision.grades import Grade
 from pulumi_pacemaker.decision.situation import situation_of
 from pulumi_pacemaker.decision.verdicts import Verdict
-from pulumi_pacemaker.pacemaker import cluster
-from pulumi_pacemaker.pacemaker.ocf import state_folder
-from pulumi_pacemaker.postfix.instance import folder_of
+from pulumi_pacemaker.pacemaker import cluster, ocf
 
 POLL_SECONDS = 0.1
 # After a pass within this time, Pacemaker is not asked again.
 PROMPT_SECONDS = 1
 
 
-def monitor(check: str, cache: Cache) -> None:
-    Monitor(check, cache).run()
-
-
-def sleep_until(moment: float) -> None:
-    time.sleep(max(0.0, moment - time.monotonic()))
+async def sleep_until(moment: float) -> None:
+    await asyncio.sleep(max(0.0, moment - time.monotonic()))
 
 
 class Monitor:
-    def __init__(self, check: str, cache: Cache) -> None:
-        self.check = check
-        self.cache = cache
-        self.stepper = Stepper(check, cache)
-        self.settings, self.node = self.stepper.settings, self.stepper.node
-        self.notes = Notes(check, state_folder())
-        self.attempts = Attempts(self.stepper, self.notes)
-        self.watching = Watching(check, self.settings)
-        self.gatekeeping = Gatekeeping(check, self.settings)
+    def __init__(self, stepper: Stepper) -> None:
+        self.stepper = stepper
+        self.settings, self.node, self.children = stepper.settings, stepper.node, stepper.children
+        self.attempts = Attempts(stepper, Notes(self.children.notes))
+        self.suspicion = Suspicion(int(ocf.option("port")), self.settings.timeout)
+        self.pace = Pace(self.settings, time.monotonic())
+        self.suspected_since: Optional[float] = None
+        # What `question` has returned after the last test.
+        self.answered: object = None
+        stepper.sensors.append(lambda facts: facts._replace(role=self.attempts.role()))
 
-    def run(self) -> None:
-        try:
-            decision = self.stepper.step(lambda facts: self.sense(facts)._replace(crashed=self.crashed()))
-            error = self.watching.keep_up(self.stepper.brief)
-            outdated.monitor(self.check, self.stepper.status, self.node, self.cache)
-            decision = self.test(decision)
-            error = self.gatekeeping.keep_up(self.orders(decision) if self.settings.has_gate else None) or error
-            if self.settings.tests_intake and decision.memory.evidence.state is State.PASSED:
-                status, service, timeout = self.stepper.status, self.settings.service, self.settings.timeout
-                unblock.review_deliveries(status, service, self.node, self.notes, timeout, self.cache)
-            self.publish_findings()
-            Sending(self.stepper, self.notes).review()
-            self.try_next_hops()
-            self.publish_alerts()
-        finally:
-            self.notes.save()
-        if error:
-            raise RuntimeError(f"the network is not watched: {error}")
+    def question(self) -> object:
+        """This changes when Postfix starts here, and when another node asks for a pass or for the findings."""
+        is_untested = self.stepper.decision.memory.evidence.state is State.UNTESTED
+        return self.stepper.facts.role, is_untested, self.is_asked_for_findings()
 
-    def orders(self, decision: Decision) -> Orders:
-        request = self.attempts.request(Role.RUNNING)._replace(is_thorough=False, is_quiet=True)
-        published = self.stepper.status.attributes(self.node).get(self.gatekeeping.attribute(), "")
-        serves = not serves_nobody(decision.memory.evidence.failure().grade)
-        unit, brief = self.attempts.unit(), self.stepper.brief
-        return Orders(time.monotonic(), serves, published, unit, request, brief.scope, not brief.are_all_online)
+    def is_asked_for_findings(self) -> bool:
+        peers = self.stepper.facts.peers
+        return any(one.runs_postfix and one.verdict in (Verdict.FAILING, Verdict.FAILED) for one in peers)
+
+    def is_settled(self) -> bool:
+        facts, evidence = self.stepper.facts, self.stepper.decision.memory.evidence
+        is_passed = facts.role is Role.RUNNING and evidence.state is State.PASSED
+        return not facts.own.reason and (is_passed or not facts.own.runs_postfix)
+
+    def is_due(self, now: float) -> bool:
+        """This starts no process. Where no change of the CIB can be noticed, the node never counts as idle."""
+        if self.answered is None:
+            return self.pace.is_due(False, None, now)
+        if not self.stepper.mark or not self.is_settled():
+            self.pace.note_change(now)
+        is_running = self.stepper.facts.role is Role.RUNNING
+        since = self.suspicion.since(self.attempts.master() if is_running else 0, now)
+        self.suspected_since, self.pace.connected_at = since if is_running else None, self.suspicion.connected_at
+        return self.pace.is_due(self.question() != self.answered, self.suspected_since, now)
+
+    async def run(self) -> None:
+        now, self.answered = time.monotonic(), None
+        self.pace.tested_at = now
+        is_idle = not self.pace.has_changed_lately(now) and not self.suspicion.has_clients(now)
+        occasion = Occasion(is_idle, is_suspected=self.suspected_since is not None)
+        # The first attempt has begun with the silence that has caused the suspicion, if that has gone on since.
+        started = max(self.suspected_since or now, now - self.settings.timeout / 4)
+        self.suspected_since = None
+        decision = await self.stepper.step(lambda facts: facts._replace(crashed=self.crashed()))
+        await self.test(decision, occasion, started)
+        question = self.question()
+        self.suspicion.overlook_connections()
+        await self.publish_findings()
+        self.answered = question
 
     def crashed(self) -> Tuple[str, ...]:
         return tuple(sorted(recovery.awaiting_retry(self.stepper.status, self.settings.service, self.node)))
 
-    def sense(self, facts: Facts) -> Facts:
-        report = facts.report if self.watching.is_fresh() else None
-        return facts._replace(role=self.attempts.role(), report=report)
-
-    def test(self, decision: Decision) -> Decision:
+    async def test(self, decision: Decision, occasion: Occasion, started: float) -> None:
         """model/healthCheckOperations.ts derives the timeout of the operation from this limit of the attempts."""
-        started = time.monotonic()
         for number in range(1, self.settings.failures + 2):
             role = self.stepper.facts.role
             if role is Role.NONE:
@@ -89,75 +92,48 @@ class Monitor:
             due = started + (number - 1) * self.settings.timeout
             # A refused connection fails at once. The attempts must not all fall into one short restart.
             if role is Role.RUNNING and time.monotonic() < due:
-                self.prepare_move()
-                sleep_until(due)
+                await self.children.start(self.prepare_move, STEP_SECONDS)
+                await sleep_until(due)
                 # Postfix may have been stopped meanwhile, or a service that it needs.
-                decision = self.stepper.step(self.sense)
+                decision = await self.stepper.step()
                 if self.stepper.facts.role != role:
                     break
-            attempt = self.attempts.make(role, decision.memory.evidence, due)
+            make = partial(self.attempts.make, role, decision.memory.evidence, due, occasion)
+            attempt = await self.children.start(make, ocf.seconds("timeout"))
             if attempt.fault and role is Role.RUNNING and number == self.settings.failures:
-                sleep_until(due + self.settings.timeout)
-            decision = self.hand_over(attempt, role)
+                await sleep_until(due + self.settings.timeout)
+            decision = await self.hand_over(attempt, role)
             while decision.is_waiting and not decision.needs_attempt:
-                self.publish_findings(is_lazy=True)
-                time.sleep(POLL_SECONDS)
-                decision = self.stepper.step(self.sense)
+                await self.publish_findings(is_lazy=True)
+                await asyncio.sleep(POLL_SECONDS)
+                decision = await self.stepper.step()
             if not decision.needs_attempt:
                 break
-        return decision
 
     def prepare_move(self) -> None:
         """Asks the scheduler what the decision will most likely ask, so that clients need not wait for the answer."""
-        situation = situation_of(self.stepper.facts)
+        situation = situation_of(self.stepper.placed_facts())
         situation.could_serve(situation.rivals(Grade.GREETING))
 
-    def hand_over(self, attempt: Attempt, role: Role) -> Decision:
-        is_routine = not attempt.fault and time.monotonic() < self.stepper.facts.read_at + PROMPT_SECONDS
-
+    async def hand_over(self, attempt: Attempt, role: Role) -> Decision:
         def sense(facts: Facts) -> Facts:
-            facts = facts if is_routine else self.sense(facts)
             # An attempt says nothing if Pacemaker has stopped or started something meanwhile.
-            return facts._replace(attempt=attempt if facts.role == role else None, crashed=())
+            return facts._replace(attempt=attempt if facts.role == role else None)
 
-        return self.stepper.step(sense, PROMPT_SECONDS if is_routine else 0)
+        return await self.stepper.step(sense, 0 if attempt.fault else PROMPT_SECONDS)
 
-    def publish_findings(self, is_lazy: bool = False) -> None:
+    async def publish_findings(self, is_lazy: bool = False) -> None:
         """With `is_lazy`, findings that are published already are not renewed."""
-        facts, name = self.stepper.facts, comparison.attribute_of(self.check)
-        is_asked = any(one.runs_postfix and one.verdict in (Verdict.FAILING, Verdict.FAILED) for one in facts.peers)
-        published = self.stepper.status.attributes(self.node).get(name, "")
+        facts, name = self.stepper.facts, comparison.attribute_of(self.stepper.check)
+        is_asked, published = self.is_asked_for_findings(), self.stepper.status.attributes(self.node).get(name, "")
         # A write would interrupt the transition that moves the address.
         is_moving = not facts.holder or facts.is_held_by_peer_with(Verdict.BANNED)
-        if published and (is_lazy or (is_moving and not is_asked)):
+        if not (is_asked or published) or (published and (is_lazy or (is_moving and not is_asked))):
             return
-        findings = self.attempts.findings() if is_asked else ""
-        if findings != published:
-            cluster.publish(name, self.node, findings)
 
-    def try_next_hops(self) -> None:
-        facts = self.stepper.facts
-        if (self.settings.tests_intake or facts.own.hops) and self.notes.is_due("hops", hops.pause_of(facts)):
-            hops.publish_later(self.check, self.stepper.status, facts, self.cache)
+        def publish() -> None:
+            findings = self.attempts.findings() if is_asked else ""
+            if findings != published:
+                cluster.publish(name, self.node, findings)
 
-    def publish_alerts(self) -> None:
-        published = self.stepper.status.attributes(self.node).get(alerts.attribute_of(self.check), "")
-        is_wanted = self.settings.tests_intake
-        pause = hops.CALLED_SECONDS if self.is_refused() != ("hop-refuses" in published) else alerts.PAUSE_SECONDS
-        if (is_wanted or published) and self.notes.is_due("alerts", pause):
-            alerts.publish_later(self.check, self.node, published, self.find_alerts if is_wanted else list)
-
-    def is_refused(self) -> bool:
-        return bool(refused_routes(self.stepper.facts.own.hops, self.stepper.facts.hops_of_peers()))
-
-    def find_alerts(self) -> List[str]:
-        facts = self.stepper.facts
-        found = {
-            "no-standby": facts.has_address() and not situation_of(facts).has_standby(),
-            "no-fencing": alerts.lacks_fencing_device(self.stepper.status.cib, self.node),
-            "one-disk": replicas.is_on_one_disk(self.stepper.status.cib, self.settings.service),
-            "refused-unit": alerts.has_refused_unit(self.stepper.status, self.settings.service),
-            "hop-refuses": self.is_refused(),
-            "stuck-mail": alerts.has_stuck_mail(folder_of(self.attempts.unit(), self.cache), self.cache),
-        }
-        return [word for word, applies in found.items() if applies]
+        await self.children.start(publish, ocf.seconds("timeout"))

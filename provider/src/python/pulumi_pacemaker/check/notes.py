@@ -1,40 +1,27 @@
-"""What the monitor's sensors keep between two monitors. A stop of the check or a reboot clears it.
+"""What the sensors of Postfix keep between two tests, for as long as the daemon runs.
 
 All times are those of the monotonic clock, so setting the time of day neither ends nor prolongs anything.
 """
 
-import contextlib
-import json
 import time
-from pathlib import Path
 from typing import Any, Dict, List, Set
 
 from pulumi_pacemaker.decision.restarts import Tries
 
 # How long a resource that stays down can suspend the check.
 MAX_WAIT_SECONDS = 120
-# The pause between two looks at the deliveries.
-REVIEW_SECONDS = 20
 MOST_VISITS = 200
 
 
-def remove(*files: Path) -> None:
-    for file in files:
-        if file.exists():
-            file.unlink()
-
-
 class Notes:
-    def __init__(self, check: str, folder: Path) -> None:
-        self.file = folder / f"{check}.memory"
-        self.facts: Dict[str, Any] = {}
-        with contextlib.suppress(OSError, ValueError):
-            self.facts = json.loads(self.file.read_text())
-        # The times of the check's sessions at the port.
-        self.visits: List[float] = self.facts.get("visits", [])
+    def __init__(self, facts: Dict[str, Any]) -> None:
+        self.facts = facts
 
-    def save(self) -> None:
-        self.file.write_text(json.dumps({**self.facts, "visits": self.visits[-MOST_VISITS:]}))
+    def visits(self) -> List[float]:
+        """The times of the check's sessions at the port."""
+        visits: List[float] = self.facts.get("visits", [])[-MOST_VISITS:]
+        self.facts["visits"] = visits
+        return visits
 
     def forget(self, *names: str) -> None:
         for name in names:
@@ -50,9 +37,6 @@ class Notes:
         if is_due:
             self.facts[name] = time.monotonic()
         return is_due
-
-    def is_review_due(self) -> bool:
-        return self.is_due("review", REVIEW_SECONDS)
 
     def may_unblock(self) -> bool:
         """A passed dialogue does not reset these tries."""

@@ -2,7 +2,7 @@
 
 import os
 from functools import lru_cache, partial
-from typing import FrozenSet, Tuple
+from typing import Callable, FrozenSet, Tuple
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.check import comparison, hops, outdated
@@ -24,8 +24,26 @@ def read_settings() -> Settings:
     return Settings(option("service"), option("address"), *times, int(option("failures")), *tests)
 
 
-def read_facts(status: cluster.Status, check: str, node: str, settings: Settings, cache: Cache) -> Tuple[Facts, Brief]:
-    """Leaves out the time, and what the sensors of this node add."""
+def nowhere(_: FrozenSet[str]) -> str:
+    return ""
+
+
+def placement(status: cluster.Status, check: str, settings: Settings, cache: Cache) -> Callable[[FrozenSet[str]], str]:
+    """Returns `place` of the facts."""
+    published = {check, *(f"{check}_{one}" for one in ("grade", "reason", "findings", "network", "alerts", "hops"))}
+
+    @lru_cache(maxsize=None)
+    def place(allowed: FrozenSet[str]) -> str:
+        # The answer does not depend on the check's attributes, nor on the version in the root element.
+        stamp = [one.attrib for one in status.cib.iterfind(".//*") if one.get("name") not in published]
+        arguments = status.cib, check, settings.address, settings.service, status.nodes - allowed
+        return cache.get(f"place on {sorted(allowed)}", stamp, partial(cluster.place_of, *arguments))
+
+    return place
+
+
+def read_facts(status: cluster.Status, check: str, node: str, settings: Settings) -> Tuple[Facts, Brief]:
+    """Leaves out the time, the `placement`, and what the sensors of this node add."""
     service, address, cib = settings.service, settings.address, status.cib
     brief = read_brief(status, check, service, node)
     reports = brief.reports() if settings.tests_network else {}
@@ -50,15 +68,6 @@ def read_facts(status: cluster.Status, check: str, node: str, settings: Settings
             hops=hops.read_answers(attributes.get(hops.attribute_of(check), "")),
         )
 
-    published = {check, *(f"{check}_{one}" for one in ("grade", "reason", "findings", "network", "alerts", "hops"))}
-
-    @lru_cache(maxsize=None)
-    def place(allowed: FrozenSet[str]) -> str:
-        # The answer does not depend on the check's attributes, nor on the version in the root element.
-        stamp = [one.attrib for one in cib.iterfind(".//*") if one.get("name") not in published]
-        simulate = partial(cluster.place_of, cib, check, address, service, status.nodes - allowed)
-        return cache.get(f"place on {sorted(allowed)}", stamp, simulate)
-
     holders = cluster.nodes_of(cluster.elements_of(status.root, address)) & status.online
     parts = [one for name in (check, service, *brief.ids.values()) for one in cluster.elements_of(status.root, name)]
     facts = Facts(
@@ -66,7 +75,7 @@ def read_facts(status: cluster.Status, check: str, node: str, settings: Settings
         read_at=0,
         own=node_of(node),
         peers=tuple(map(node_of, sorted(status.online - {node}))),
-        place=place,
+        place=nowhere,
         holder=node if node in holders else min(holders, default=""),
         is_hot=status.is_cloned,
         is_managed=all(one.get("managed") == "true" for one in parts if cluster.nodes_of([one]) <= {node}),

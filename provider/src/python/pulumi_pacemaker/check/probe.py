@@ -1,5 +1,6 @@
 """Runs the intake test for the health check, and reduces its result to what the agent decides by."""
 
+import contextlib
 import math
 import subprocess
 import syslog
@@ -8,6 +9,7 @@ from typing import List, NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.base.bounded import HUNG
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.decision.grades import Grade
 from pulumi_pacemaker.intake.intake import Examination
 from pulumi_pacemaker.intake.parts import Defect
@@ -15,7 +17,8 @@ from pulumi_pacemaker.intake.plan import Plan, is_below, make_plan, plan_of_port
 from pulumi_pacemaker.intake.silence import cleanup_looks_stuck
 from pulumi_pacemaker.intake.standalone import SPINNING_MASTER, STOPPED_MASTER
 from pulumi_pacemaker.intake.visit import Request, Result
-from pulumi_pacemaker.postfix.instance import folder_of
+from pulumi_pacemaker.postfix.instance import folder_of, setting
+from pulumi_pacemaker.postfix.master import master_of
 from pulumi_pacemaker.postfix.needs import port_of
 
 SYMPTOMS = {
@@ -51,8 +54,17 @@ def plan_for(request: Request, unit: str, cache: Cache) -> Optional[Plan]:
             return None
         return make_plan(request, folder, cache)
     except (subprocess.SubprocessError, OSError) as error:
-        syslog.syslog(syslog.LOG_WARNING, f"the configuration of {unit} cannot be read: {error}")
+        log(syslog.LOG_WARNING, f"the configuration of {unit} cannot be read: {error}")
         return None
+
+
+def master_pid(unit: str, cache: Cache) -> int:
+    """Returns 0 if the unit has no master, or none that can be found."""
+    with contextlib.suppress(subprocess.SubprocessError, OSError):
+        folder = folder_of(unit, cache)
+        master = master_of(setting(folder, "queue_directory", cache)) if folder else None
+        return master.pid if master else 0
+    return 0
 
 
 def reason_of(defect: Defect) -> str:

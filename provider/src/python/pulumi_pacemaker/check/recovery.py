@@ -3,6 +3,7 @@
 import syslog
 from typing import List, Set
 
+from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.pacemaker import cluster, companions
 
 
@@ -10,11 +11,11 @@ def request(resource: str, node: str, reason: str) -> None:
     """Reports the resource as failed, unless Pacemaker would respond in a way that nobody has asked for."""
     refusal = f"{resource} is not reported as failed: the on-fail of the operation asyncmon"
     if cluster.on_fail_of_report(resource, "fences"):
-        syslog.syslog(syslog.LOG_ERR, f"{refusal} may fence this node")
+        log(syslog.LOG_ERR, f"{refusal} may fence this node")
     elif cluster.on_fail_of_report(resource, "differs"):
-        syslog.syslog(syslog.LOG_ERR, f"{refusal} may differ from that of the monitor")
+        log(syslog.LOG_ERR, f"{refusal} may differ from that of the monitor")
     else:
-        syslog.syslog(syslog.LOG_ERR, f"reporting {resource} as failed on this node: {reason}")
+        log(syslog.LOG_ERR, f"reporting {resource} as failed on this node: {reason}")
         cluster.report_failure(resource, node)
 
 

@@ -11,6 +11,7 @@ import time
 from typing import Dict, List, Set
 from xml.etree import ElementTree
 
+from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.check.brief import normal
 from pulumi_pacemaker.check.notes import Notes
 from pulumi_pacemaker.check.step import Stepper
@@ -67,7 +68,7 @@ class Sending:
             if self.stepper.brief.scope.floating:
                 self.correct(self.stepper.brief.scope.floating)
         except (OSError, subprocess.SubprocessError) as error:
-            syslog.syslog(syslog.LOG_WARNING, f"the source address of mail cannot be corrected: {error}")
+            log(syslog.LOG_WARNING, f"the source address of mail cannot be corrected: {error}")
 
     def correct(self, floating: List[str]) -> None:
         interfaces, chosen = sources.read_interfaces(), chosen_sources(self.stepper.status.cib)
@@ -77,7 +78,7 @@ class Sending:
         for held in (one for one in interfaces.entries if one.ip in placed):
             own = sources.own_entry(interfaces.entries, held.ip, floating)
             if own and sources.is_preferred(interfaces.entries, held, own) and not sources.is_source_of_route(held.ip):
-                syslog.syslog(syslog.LOG_NOTICE, f"making {own.ip} the source address in place of {held.ip}")
+                log(syslog.LOG_NOTICE, f"making {own.ip} the source address in place of {held.ip}")
                 sources.demote(held)
         if self.notes.is_due("source table", RENEWAL_SECONDS) or wanted != self.notes.facts.get("sources"):
             self.notes.facts["sources"] = wanted
@@ -98,5 +99,5 @@ class Sending:
             fault = str(error)
         if fault and not self.notes.facts.get("source fault"):
             text = f"no nftables rule sets the source address of mail, so only the monitors correct it: {fault}"
-            syslog.syslog(syslog.LOG_WARNING, text)
+            log(syslog.LOG_WARNING, text)
         self.notes.facts["source fault"] = fault

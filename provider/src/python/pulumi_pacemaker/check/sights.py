@@ -1,15 +1,13 @@
 """The gatekeeper's sensor of the network: who is at the floating address, and whether this node is heard."""
 
 import math
-from collections import deque
-from typing import Deque, Dict, List, NamedTuple, Optional
+from typing import Dict, List, NamedTuple, Optional
 
 from pulumi_pacemaker.check.brief import normal
-from pulumi_pacemaker.check.gatekeeping import Orders
 from pulumi_pacemaker.decision.gate import Rival
 from pulumi_pacemaker.network import kernel
-from pulumi_pacemaker.network.attachment import NO_LINK, Attachment, describe, holder_of
-from pulumi_pacemaker.network.frames import Port
+from pulumi_pacemaker.network.announcer import Announcer
+from pulumi_pacemaker.network.attachment import NO_LINK, Attachment, Scope, describe, holder_of
 from pulumi_pacemaker.network.lookout import Lookout
 from pulumi_pacemaker.network.sensor import MOST_WITNESSES
 
@@ -19,8 +17,6 @@ FORWARDING_SECONDS = 35
 UNHEARD_ROUNDS = 2
 # A holder that nobody answers looks for new neighbours after this many rounds. Its clients may be on the segment.
 RENEWAL_ROUNDS = 5
-# The requests in one second. A switch that inspects ARP shuts a port that sends too many, by default more than 15.
-MOST_REQUESTS = 10
 
 
 class Pace(NamedTuple):
@@ -33,24 +29,22 @@ class Pace(NamedTuple):
 
 
 class Sights:
-    def __init__(self, orders: Orders, patience: float) -> None:
+    def __init__(self, address: str, patience: float, announcer: Announcer) -> None:
         """`patience` is how long a machine that only answers for the address may take to show that it takes mail."""
+        self.address = normal(address)
         self.patience = patience
+        self.announcer, self.allowance = announcer, announcer.allowance
         self.attachments: Dict[str, Attachment] = {}
         self.lookout: Optional[Lookout] = None
-        self.ports: Dict[str, Port] = {}
         self.witnesses: Optional[List[str]] = None
         self.served_at = 0.0
         self.link_lost_at = -math.inf
         # The hosts of the last round, and the place of the first of them among all hosts.
         self.asked: List[str] = []
         self.turn = 0
-        # A quick round has two requests, for which there is room unless all of these lie within a second.
-        self.request_times: Deque[float] = deque([-math.inf] * MOST_REQUESTS, MOST_REQUESTS - 1)
-        self.update(orders, kernel.read_tables())
 
-    def update(self, orders: Orders, tables: kernel.Tables) -> None:
-        self.scope, self.tables, self.address = orders.scope, tables, normal(orders.request.address)
+    def update(self, scope: Scope, tables: kernel.Tables) -> None:
+        self.scope, self.tables = scope, tables
         earlier = {ip: [one.interface] for ip, one in self.attachments.items()}
         self.attachments = {ip: describe(tables, self.scope, ip, earlier.get(ip, [])) for ip in self.scope.nics}
         self.own = self.attachments.get(self.address, Attachment())
@@ -72,25 +66,26 @@ class Sights:
         if self.lookout:
             self.lookout.forget()
 
-    def ask(self, pace: Pace, now: float) -> float:
-        """Returns the time of the next round. As a rule, the answers to the watcher show that this node is heard."""
+    def ask(self, pace: Pace) -> None:
+        """As a rule, the answers to the watcher show that this node is heard. A holder leaves room to announce."""
         if self.lookout:
             if self.lookout.silence > 0:
                 self.turn += len(self.asked)
             is_in_doubt = self.lookout.silence > 0 or not self.lookout.has_heard
             hosts = self.hosts() if is_in_doubt else []
             turn = self.turn % max(1, len(hosts))
-            self.asked = list(dict.fromkeys(hosts[turn:] + hosts[:turn]))[: pace.hosts]
+            room = max(0, self.allowance.room() - 1 - self.is_held())
+            self.asked = list(dict.fromkeys(hosts[turn:] + hosts[:turn]))[: min(pace.hosts, room)]
             self.lookout.ask(self.asked, self.scope.floating)
-            self.request_times.extend([now] * (1 + len(self.asked)))
-        return max(now + pace.seconds, self.request_times[0] + 1)
+            self.allowance.spend(1 + len(self.asked))
 
     def hosts(self) -> List[str]:
         """The hosts take turns until one answers. The gateways come before each neighbour, in case a frame was lost."""
         is_stale = self.lookout and self.lookout.silence % RENEWAL_ROUNDS == RENEWAL_ROUNDS - 1 and self.is_held()
         if self.witnesses is None or is_stale:
             family = kernel.family_of(self.address)
-            self.witnesses = kernel.known_neighbours(self.own.interface, family, self.scope.floating)
+            link = self.tables.links[self.own.interface]
+            self.witnesses = kernel.known_neighbours(link, family, self.scope.floating)
         neighbours = [one for one in self.witnesses if one not in self.own.gateways][: 2 * MOST_WITNESSES]
         return [host for one in neighbours for host in (*self.own.gateways, one)] or self.own.gateways
 
@@ -116,6 +111,9 @@ class Sights:
     def is_outranked(self) -> bool:
         return self.lookout is not None and self.lookout.announcer > self.lookout.port.link.mac
 
+    def hears_holder(self, now: float) -> bool:
+        return self.lookout is not None and self.lookout.is_announced(now)
+
     def has_ever_heard_holder(self) -> bool:
         return self.lookout is not None and bool(self.lookout.announcers)
 
@@ -133,18 +131,15 @@ class Sights:
         )
         if self.lookout is None or not must_hear:
             return True
-        if self.lookout.silence > 2 * pace.rounds:
+        # Each neighbour must have had its turn.
+        if self.lookout.silence > max(2 * pace.rounds, 2 * MOST_WITNESSES // pace.hosts):
             return False
         return True if self.lookout.has_heard and self.lookout.silence < pace.rounds else None
 
     def announce(self) -> None:
-        for address in self.scope.nics:
-            link = self.tables.links.get(holder_of(self.tables, address))
-            if link and link.mac:
-                if link.name not in self.ports or self.ports[link.name].link.number != link.number:
-                    self.ports[link.name] = Port(link)
-                self.ports[link.name].link = link
-                self.ports[link.name].announce(address)
+        """The other nodes listen for the first address, so that is never left out."""
+        self.announcer.announce(self.tables, [self.address])
+        self.announcer.announce(self.tables, set(self.scope.nics) - {self.address})
 
     def ipv6_interfaces(self) -> Dict[str, str]:
         return {ip: one.interface for ip, one in self.attachments.items() if kernel.family_of(ip) == 6}

@@ -1,88 +1,94 @@
-"""Observes, decides and acts once. The monitor and the watcher take turns, and share one memory.
+"""Observes, decides and acts. The steps take turns, and the part of each that asks Pacemaker runs in a child."""
 
-They are two processes because an attempt can take many seconds, during which a cable may be pulled.
-"""
-
-import contextlib
-import pickle
-import sys
+import asyncio
 import time
-from typing import Callable, NamedTuple, Optional
+from functools import partial
+from typing import Callable, List, Tuple
 
-from pulumi_pacemaker.base.cache import Cache, stamp_of
-from pulumi_pacemaker.base.locks import lock
+from pulumi_pacemaker.base.alarm import Alarm
+from pulumi_pacemaker.base.children import Children
 from pulumi_pacemaker.check.acting import carry_out
-from pulumi_pacemaker.check.observing import read_facts, read_settings
-from pulumi_pacemaker.decision.actions import Do
-from pulumi_pacemaker.decision.decide import Decision, Memory, decide
-from pulumi_pacemaker.decision.facts import Facts, Role
-from pulumi_pacemaker.network.attachment import Report
-from pulumi_pacemaker.pacemaker import cluster
-from pulumi_pacemaker.pacemaker.ocf import option, state_folder
+from pulumi_pacemaker.check.brief import Brief
+from pulumi_pacemaker.check.observing import placement, read_facts, read_settings
+from pulumi_pacemaker.decision.actions import Action, Do
+from pulumi_pacemaker.decision.decide import LOOK_SECONDS, Decision, Memory, decide
+from pulumi_pacemaker.decision.facts import Facts
+from pulumi_pacemaker.pacemaker import changes, cluster
+from pulumi_pacemaker.pacemaker.ocf import option
 
-# The other process may be waiting for several commands.
-LOCK_SECONDS = 4 * cluster.COMMAND_TIMEOUT_SECONDS
+# A step may wait for several commands.
+STEP_SECONDS = 4 * cluster.COMMAND_TIMEOUT_SECONDS
 
-
-class Shared(NamedTuple):
-    memory: Memory = Memory()
-    # What each of the two sensors has said last.
-    role: Role = Role.NONE
-    report: Optional[Report] = None
-    # Pacemaker's last answer to either of them. The version is empty after a write.
-    cib_version: str = ""
-    read_at: float = 0
+Sense = Callable[[Facts], Facts]
 
 
 class Stepper:
-    def __init__(self, check: str, cache: Cache) -> None:
+    # These are set by the first step. A child that needs `place` of the facts takes them from `placed_facts`.
+    facts: Facts
+    brief: Brief
+
+    def __init__(self, check: str, children: Children) -> None:
         self.check = check
-        self.cache = cache
+        self.children = children
+        self.cache = children.cache
         self.node = option("CRM_meta_on_node")
         self.settings = read_settings()
-        self.file = state_folder() / f"{check}.decision"
-        # Another version of the program has other classes, and starts with an empty memory.
-        self.version = repr(stamp_of(sys.argv[0])).encode()
-        self.cib_version: Optional[str] = None
+        # Each sensor adds its facts in the child. Each follower is called after a step.
+        self.sensors: List[Sense] = []
+        self.followers: List[Callable[[], None]] = []
+        self.decision = Decision(Memory(), [])
+        self.turn = asyncio.Lock()
+        # It rings when a step is due that no attempt has caused.
+        self.alarm = Alarm()
+        # The state of the CIB at the last step, and at the last call of `notice_changes`.
+        self.mark: changes.Mark = {}
+        self.seen: changes.Mark = {}
+        self.has_written = False
 
-    def observe(self) -> None:
-        self.status = cluster.current_status(self.cache, self.check, self.settings.service)
-        facts, self.brief = self.cache.get(
-            "facts", self.status, lambda: read_facts(self.status, self.check, self.node, self.settings, self.cache)
-        )
-        self.facts = facts._replace(read_at=time.monotonic())
-        self.cib_version = repr(self.status.cib.attrib)
+    @property
+    def status(self) -> cluster.Status:
+        return cluster.last_status(self.cache)
 
-    def load(self, content: bytes) -> Shared:
-        """Only root can write the file. A process that was killed may have left a part of it."""
-        shared = Shared()
-        if content.startswith(self.version):
-            with contextlib.suppress(Exception):
-                shared = pickle.loads(content[len(self.version) :])
-        return shared
+    def placed_facts(self) -> Facts:
+        return self.facts._replace(place=placement(self.status, self.check, self.settings, self.cache))
 
-    def step(self, sense: Callable[[Facts], Facts], status_seconds: float = 0) -> Decision:
-        """`sense` adds the news of the caller. This raises an error, and does nothing, if Pacemaker does not answer.
+    def notice_changes(self, now: float) -> bool:
+        """The step waits until the CIB has stopped changing, so that it does not slow down a move."""
+        earlier, self.seen = self.seen, changes.sample(self.mark)
+        if self.seen != self.mark and not self.turn.locked():
+            self.alarm.set(now if self.seen == earlier else now + LOOK_SECONDS)
+        return self.seen != self.mark
 
-        Pacemaker is not asked if either process has found the CIB unchanged within `status_seconds`.
-        """
-        self.file.touch(0o600)
-        with self.file.open("r+b") as file:
-            lock(file, LOCK_SECONDS)
-            shared = self.load(file.read())
-            if shared.cib_version == self.cib_version and time.monotonic() < shared.read_at + status_seconds:
-                self.facts = self.facts._replace(read_at=shared.read_at)
-            else:
-                self.observe()
-            role = shared.role if (shared.role is Role.RUNNING) == self.facts.own.runs_postfix else Role.NONE
-            facts = self.facts = sense(self.facts._replace(role=role, report=shared.report))
-            decision = decide(facts, shared.memory, time.monotonic())
-            is_current = all(one.kind is Do.ANNOUNCE for one in decision.actions)
-            version = (is_current and self.cib_version) or ""
-            shared = Shared(decision.memory, facts.role, facts.report, version, facts.read_at)
-            file.seek(0)
-            file.write(self.version + pickle.dumps(shared))
-            file.truncate()
-            for action in decision.actions:
-                carry_out(action, self.check, facts)
+    async def step(self, sense: Sense = lambda facts: facts, status_seconds: float = 0) -> Decision:
+        """Raises a Failure, and does nothing, if Pacemaker does not answer. It is not asked within `status_seconds`."""
+        async with self.turn:
+            self.alarm.clear()
+            is_recent = status_seconds > 0 and time.monotonic() < self.facts.read_at + status_seconds
+            work = partial(self.observe_and_decide, sense, is_recent and not self.has_written)
+            self.mark, self.facts, self.brief, decision = await self.children.start(work, STEP_SECONDS)
+            self.decision = decision
+            for moment in filter(None, (decision.wake_at, decision.announce_at)):
+                self.alarm.set(moment)
+            for follow in self.followers:
+                follow()
+            actions = [one for one in decision.actions if one.kind is not Do.ANNOUNCE]
+            self.has_written = bool(actions)
+            if actions:
+                await self.children.start(partial(self.act, actions), STEP_SECONDS)
         return decision
+
+    def observe_and_decide(self, sense: Sense, is_recent: bool) -> Tuple[changes.Mark, Facts, Brief, Decision]:
+        if not is_recent:
+            self.mark = changes.take_mark()
+            status = cluster.current_status(self.cache, self.check, self.settings.service)
+            facts, self.brief = read_facts(status, self.check, self.node, self.settings)
+            self.facts = facts._replace(read_at=time.monotonic())
+        facts = self.facts._replace(attempt=None, crashed=())
+        for one in (*self.sensors, sense):
+            facts = one(facts)
+        self.facts = facts
+        return self.mark, facts, self.brief, decide(self.placed_facts(), self.decision.memory, time.monotonic())
+
+    def act(self, actions: List[Action]) -> None:
+        for action in actions:
+            carry_out(action, self.check, self.facts)

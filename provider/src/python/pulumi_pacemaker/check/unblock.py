@@ -13,6 +13,7 @@ from typing import Any, Dict, List, Optional
 
 from pulumi_pacemaker.base.bounded import HUNG, Step
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.base.owners import listeners_at, listeners_of_path, sockets_on, unit_of
 from pulumi_pacemaker.base.workers import sessions_at
 from pulumi_pacemaker.check import recovery
@@ -24,6 +25,8 @@ from pulumi_pacemaker.postfix import queued
 from pulumi_pacemaker.postfix.configuration import read_configuration
 from pulumi_pacemaker.postfix.instance import folder_of, setting
 
+# The pause between two looks at the deliveries.
+REVIEW_SECONDS = 20
 # This is shorter than the wait before "explain" warns, so that a restart which helps causes no warning.
 PATIENCE_SECONDS = 60
 # A part that is only busy gets at least this long to answer.
@@ -36,7 +39,7 @@ QMGR = Hop("qmgr")
 def review_deliveries(
     status: cluster.Status, service: str, node: str, notes: Notes, timeout: float, cache: Cache
 ) -> None:
-    folder = folder_of(status.unit_of(service), cache) if notes.is_review_due() else None
+    folder = folder_of(status.unit_of(service), cache)
     if folder is None:
         return
     if not any(queued.messages(setting(folder, "queue_directory", cache), *QUEUES)):
@@ -50,7 +53,7 @@ def review_deliveries(
         unit = unit_at(hop, survey.queue)
         resources = recovery.running_units(status, service, node, [unit] if unit else [])
         if resources and hangs(hop, survey.queue, seconds) and notes.may_unblock():
-            syslog.syslog(syslog.LOG_ERR, f"{service} delivers no mail: {unit} does not answer")
+            log(syslog.LOG_ERR, f"{service} delivers no mail: {unit} does not answer")
             # The restarted server gets the whole patience again.
             notes.forget("awaited")
             for resource in resources:
@@ -89,7 +92,7 @@ def restart_qmgr(survey: Survey, notes: Notes, seconds: float) -> None:
     managers = [one for one in survey.daemons if one.name in ("qmgr", "oqmgr")]
     is_hung = any(one.is_stopped for one in managers) or Step(ask_for_scan, seconds).result() == HUNG
     if managers and is_hung and notes.may_unblock():
-        syslog.syslog(syslog.LOG_ERR, "restarting qmgr: it does not answer, and mail waits in the incoming queue")
+        log(syslog.LOG_ERR, "restarting qmgr: it does not answer, and mail waits in the incoming queue")
         for manager in managers:
             os.kill(manager.pid, signal.SIGKILL)
 

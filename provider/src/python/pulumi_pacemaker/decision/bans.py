@@ -12,7 +12,7 @@ from pulumi_pacemaker.decision.verdicts import Verdict
 # How much longer than usual another node may take to answer.
 SLOW_NODE_SECONDS = 20
 # The time that another node takes to publish the same fault of the network.
-PUBLISH_SECONDS = 0.4
+PUBLISH_SECONDS = 0.3
 # How much later than another node this one may recover from a fault that they share.
 LAG_SECONDS = 3
 # The time that an operator has to make the same change on all nodes.

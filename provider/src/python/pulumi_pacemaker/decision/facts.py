@@ -1,5 +1,6 @@
 """What the sensors tell the decision. All times are seconds of the monotonic clock."""
 
+import math
 from enum import Enum
 from typing import Callable, Dict, FrozenSet, NamedTuple, Optional, Tuple
 
@@ -34,6 +35,10 @@ class Settings(NamedTuple):
     def round_seconds(self) -> float:
         """The time between two tests of the frames."""
         return min(self.interval / 4, self.timeout / 4 if self.has_gate else 1, 1)
+
+    def silent_rounds(self) -> int:
+        """After this many rounds without an answer, the link counts as dead. A stack with a gate is in a hurry."""
+        return 2 if self.has_gate else max(3, math.ceil(self.timeout / self.round_seconds()))
 
     def fresh_seconds(self) -> float:
         """How long an answer of Pacemaker and a report of the network count."""

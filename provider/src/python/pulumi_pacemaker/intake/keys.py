@@ -7,6 +7,7 @@ import tempfile
 from typing import Dict, List, Optional
 
 from pulumi_pacemaker.base.bounded import UNTESTED
+from pulumi_pacemaker.base.limits import SCRATCH
 from pulumi_pacemaker.base.opening import Irregular, open_regular
 from pulumi_pacemaker.postfix.configuration import items
 
@@ -49,7 +50,7 @@ def test_keys(paths: List[str], is_chain: bool) -> Optional[str]:
 def load_chains(text: bytes) -> None:
     """Each key is followed by its certificates."""
     for chain in re.findall(rb"(?s)%s.*?(?=%s|\Z)" % (KEY_START, KEY_START), text) or [text]:
-        with tempfile.TemporaryFile(dir="/run", buffering=0) as file:
+        with tempfile.TemporaryFile(dir=SCRATCH, buffering=0) as file:
             file.write(chain)
             path = f"/proc/self/fd/{file.fileno()}"
             load(path, path)

@@ -9,6 +9,7 @@ from functools import partial
 from typing import List, Optional
 
 from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, Step
+from pulumi_pacemaker.base.limits import SCRATCH
 from pulumi_pacemaker.base.opening import Refused
 from pulumi_pacemaker.postfix.configuration import items
 from pulumi_pacemaker.postfix.needs import sample_of
@@ -78,7 +79,7 @@ def query(table: str, host: str, origin: Origin) -> Optional[str]:
     owner = join_groups_of(origin.owner)
     settings = read_settings(table)
     # Postfix may read the settings before it gives up root's rights, so the mail owner gets a copy without a name.
-    with tempfile.TemporaryFile(dir="/run", buffering=0) as copy:
+    with tempfile.TemporaryFile(dir=SCRATCH, buffering=0) as copy:
         if settings:
             copy.write(os.fsencode(HOSTS.sub(lambda found: f"{found.group(1)} = {host}", settings)))
             os.fchown(copy.fileno(), owner, -1)

@@ -15,6 +15,7 @@ import time
 from typing import IO, Callable, Dict, List, TypeVar
 
 from pulumi_pacemaker.base.findings import quotable
+from pulumi_pacemaker.base.limits import SCRATCH
 from pulumi_pacemaker.base.owners import read_text
 from pulumi_pacemaker.intake.parts import Defect, Inspection
 from pulumi_pacemaker.intake.recipients import recipients, unreached_tables
@@ -155,7 +156,7 @@ class StandAloneDialogue(Session):
     def hold(self) -> None:
         self.connection, theirs = socket.socketpair()
         argv, environment = command_of(self.service), environment_of(self.service, self.folder)
-        with tempfile.TemporaryFile("a+b", dir="/run") as log:
+        with tempfile.TemporaryFile("a+b", dir=SCRATCH) as log:
             self.log: IO[bytes] = log
             with theirs:
                 smtpd = subprocess.Popen(

@@ -1,19 +1,26 @@
-"""Reads the interfaces, addresses, routes and neighbours of this node with iproute2."""
+"""Reads the interfaces, addresses, routes and neighbours of this node."""
 
 import contextlib
 import ipaddress
 import json
 import os
 import socket
+import struct
 import subprocess
 from pathlib import Path
-from typing import Any, Dict, Iterator, List, NamedTuple
+from typing import Any, Dict, Iterator, List, NamedTuple, Tuple
 
 from pulumi_pacemaker.base.limits import scaled
+from pulumi_pacemaker.base.netlink import attributes_of, dump
 
 # The netlink groups of links, and of the addresses and routes of IPv4 and IPv6.
 CHANGE_GROUPS = 0x1 | 0x10 | 0x40 | 0x100 | 0x400
 DEFAULT_ROUTES = {4: "0.0.0.0/0", 6: "::/0"}
+# Of rtnetlink(7): struct ndmsg, two of its states and two of its attributes.
+RTM_GETNEIGH = 30
+NEIGHBOUR = struct.Struct("=B3xiH2x")
+NUD_REACHABLE, NUD_NOARP = 0x02, 0x40
+NDA_DST, NDA_LLADDR = 1, 2
 
 
 class Link(NamedTuple):
@@ -85,20 +92,26 @@ def read_tables() -> Tables:
     return Tables(links, [route for entry, family in entries for route in routes_of(entry, family)])
 
 
-def neighbour_entries(interface: str) -> List[Any]:
-    entries = [one for one in ip("neighbour", "show") if one.get("dev") == interface]
-    return sorted(entries, key=lambda one: ("REACHABLE" not in one.get("state", []), "lladdr" not in one))
+def neighbour_entries(link: Link) -> List[Tuple[str, bytes]]:
+    """Each host that this node has talked to, with its Ethernet address. Those that have answered come first."""
+    found = []
+    for entry in dump(socket.NETLINK_ROUTE, RTM_GETNEIGH, bytes(NEIGHBOUR.size)):
+        family, number, state = NEIGHBOUR.unpack_from(entry)
+        if number == link.number and state & ~NUD_NOARP and family in (socket.AF_INET, socket.AF_INET6):
+            values = attributes_of(entry, NEIGHBOUR.size)
+            mac = values.get(NDA_LLADDR, b"")
+            found.append(((state != NUD_REACHABLE, not mac), socket.inet_ntop(family, values[NDA_DST]), mac))
+    return [(host, mac) for _, host, mac in sorted(found, key=lambda one: one[0])]
 
 
-def neighbours(interface: str) -> List[str]:
-    """The hosts that this node has talked to. Those that have answered come first."""
-    return [one["dst"] for one in neighbour_entries(interface)]
+def neighbours(link: Link) -> List[str]:
+    return [host for host, _ in neighbour_entries(link)]
 
 
-def known_neighbours(interface: str, family: int, floating: List[str]) -> List[str]:
+def known_neighbours(link: Link, family: int, floating: List[str]) -> List[str]:
     """One fixed address of each machine that has answered this node."""
-    entries = [one for one in neighbour_entries(interface) if "lladdr" in one and one["dst"] not in floating]
-    return list({one["lladdr"]: one["dst"] for one in entries if family_of(one["dst"]) == family}.values())
+    entries = [(host, mac) for host, mac in neighbour_entries(link) if mac and host not in floating]
+    return list({mac: host for host, mac in entries if family_of(host) == family}.values())
 
 
 def subscribe() -> socket.socket:

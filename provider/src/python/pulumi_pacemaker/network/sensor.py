@@ -7,6 +7,7 @@ from collections import defaultdict
 from typing import DefaultDict, Dict, List, Set
 
 from pulumi_pacemaker.network import kernel
+from pulumi_pacemaker.network.allowance import Allowance
 from pulumi_pacemaker.network.attachment import (
     NO_LINK,
     Attachment,
@@ -35,12 +36,17 @@ class Hearing:
         self.has_heard = False
         self.heard_gateways: Set[str] = set()
         self.witnesses: List[str] = []
+        # The number of this interface's last round among all rounds, and the same for the last request to each host.
+        self.turn = 0
+        self.turns: Dict[str, int] = {}
 
-    def next_round(self, gateways: Set[str], peers: List[Attachment], floating: List[str]) -> None:
+    def next_round(self, gateways: Set[str], peers: List[Attachment], floating: List[str], room: int) -> None:
+        """Asks at most `room` hosts. One that answers comes first, and the others take turns."""
         link = self.port.link
         self.answering = self.port.answers()
         self.silence = 0 if self.answering or not self.asked else self.silence + 1
-        self.misses = {one: 0 if one in self.answering else self.misses.get(one, 0) + 1 for one in self.asked}
+        self.misses.update({one: self.misses.get(one, 0) + 1 for one in self.asked})
+        self.misses.update(dict.fromkeys(self.answering, 0))
         self.has_heard |= bool(self.answering)
         self.heard_gateways = (self.heard_gateways | self.answering) & gateways
         nodes = {one.own for one in peers if one.own and one.fault not in NO_LINK}
@@ -49,25 +55,31 @@ class Hearing:
             self.witnesses = []
         elif self.silence % 10 == 1:
             unsuited = {*known, *floating}
-            self.witnesses = sorted(
-                [one for one in kernel.neighbours(link.name) if one not in unsuited][:MOST_WITNESSES]
-            )
+            self.witnesses = sorted([one for one in kernel.neighbours(link) if one not in unsuited][:MOST_WITNESSES])
         witnesses = {*self.witnesses, *(one for peer in peers for one in peer.witnesses)}
         if self.answering & gateways or not known:
             # Without a host that must answer, silence proves nothing.
-            self.asked = gateways
+            wanted = gateways
         elif self.answering & known:
-            self.asked = gateways | {min(self.answering & known)}
+            wanted = gateways | {min(self.answering & known)}
         else:
-            self.asked = (known | witnesses).difference(link.addresses)
+            wanted = (known | witnesses).difference(link.addresses)
+        hosts = sorted(wanted, key=lambda one: (one not in known, self.turns.get(one, 0), one))
+        hosts = sorted(hosts, key=lambda one: self.turns.get(one, 0)) if self.silence > 1 else hosts
+        first = [one for one in hosts if one in self.answering][:1]
+        self.asked = set(list(dict.fromkeys(first + hosts))[:room])
+        self.turns = {one: self.turn if one in self.asked else self.turns.get(one, 0) for one in wanted}
+        self.misses = {one: count for one, count in self.misses.items() if one in wanted}
         self.port.ask(self.asked, floating)
 
 
 class Sensor:
-    def __init__(self, silent_rounds: int, gateway_rounds: int) -> None:
+    def __init__(self, tables: kernel.Tables, allowance: Allowance, silent_rounds: int, gateway_rounds: int) -> None:
+        self.tables = tables
+        self.allowance = allowance
         self.silent_rounds = silent_rounds
         self.gateway_rounds = gateway_rounds
-        self.tables = kernel.read_tables()
+        self.turn = 0
         self.scope = Scope({}, [], [])
         self.peers: List[Report] = []
         self.attachments: Report = {}
@@ -97,12 +109,17 @@ class Sensor:
                 self.hearings[link.name].port.link = link
 
     def next_round(self) -> None:
-        for name, hearing in self.hearings.items():
+        """An interface for which the allowance has no room misses the round, and comes first in the next one."""
+        for name, hearing in sorted(self.hearings.items(), key=lambda one: one[1].turn):
+            room = self.allowance.room() - self.allowance.reserved
+            if room < 1:
+                return
+            self.turn = hearing.turn = self.turn + 1
             here = {address: one for address, one in self.attachments.items() if one.interface == name}
             gateways = {gateway for one in here.values() for gateway in one.gateways}
-            hearing.next_round(
-                gateways, [one for address in here for one in self.peers_at(address)], self.scope.floating
-            )
+            peers = [one for address in here for one in self.peers_at(address)]
+            hearing.next_round(gateways, peers, self.scope.floating, room)
+            self.allowance.spend(len(hearing.asked))
             if any(one.fault in NO_LINK for one in here.values()):
                 # A switch may take half a minute to forward frames on a link that has come back.
                 hearing.has_heard = False

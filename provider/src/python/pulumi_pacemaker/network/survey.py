@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.network import claims, kernel
+from pulumi_pacemaker.network.allowance import Allowance
 from pulumi_pacemaker.network.attachment import NO_LINK, Scope, fields_of, holder_of, report_from
 from pulumi_pacemaker.network.sensor import MOST_WITNESSES, Sensor
 
@@ -26,7 +27,8 @@ def listen(sensor: Sensor) -> None:
 
 def main() -> None:
     request = json.loads(sys.argv[1])
-    scope, sensor = Scope(**request["scope"]), Sensor(len(ROUND_SECONDS), len(ROUND_SECONDS))
+    scope = Scope(**request["scope"])
+    sensor = Sensor(kernel.read_tables(), Allowance(), len(ROUND_SECONDS), len(ROUND_SECONDS))
     sensor.update(scope, [report_from(one) for one in request.get("peers", [])])
     report = sensor.attachments
     held = [ip for ip in report if holder_of(sensor.tables, ip)]
@@ -38,7 +40,8 @@ def main() -> None:
             listen(sensor)
         report, claimants = sensor.report(), search.result()
     interfaces = set() if "peers" in request else {one.interface for one in report.values()}
-    hosts = {name: [one for one in kernel.neighbours(name) if one not in scope.floating] for name in interfaces}
+    links = [one for one in sensor.tables.links.values() if one.name in interfaces]
+    hosts = {link.name: [one for one in kernel.neighbours(link) if one not in scope.floating] for link in links}
     report = {
         ip: one._replace(witnesses=hosts.get(one.interface, [])[: 2 * MOST_WITNESSES]) for ip, one in report.items()
     }

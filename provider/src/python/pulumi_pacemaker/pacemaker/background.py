@@ -1,10 +1,8 @@
 """Runs work in a process that outlives the operation of its agent."""
 
-import contextlib
 import os
-import signal
 from pathlib import Path
-from typing import Callable, Optional
+from typing import Callable
 
 
 def spawn(announce: Callable[[], object], work: Callable[[], object]) -> None:
@@ -31,28 +29,3 @@ def replace(file: Path, text: str) -> None:
     draft = file.with_name(f"{file.name}.draft")
     draft.write_text(text)
     draft.rename(file)
-
-
-def birth_of(pid: str) -> str:
-    """The start time, which tells a process from a later one with its id. It is empty for one that has ended."""
-    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return "" if fields[0] == "Z" else fields[19]
-
-
-def register(file: Path, note: str) -> None:
-    """launcher.sh reads this file too, and kills the process when the agent stops."""
-    replace(file, f"{os.getpid()} {birth_of('self')} {note}\n")
-
-
-def note_of(file: Path) -> Optional[str]:
-    """Returns None unless the registered process runs."""
-    with contextlib.suppress(OSError, ValueError):
-        pid, birth, note = file.read_text().strip().split(" ", 2)
-        return note if birth_of(pid) == birth else None
-    return None
-
-
-def kill(file: Path) -> None:
-    if note_of(file) is not None:
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(int(file.read_text().split()[0]), signal.SIGKILL)

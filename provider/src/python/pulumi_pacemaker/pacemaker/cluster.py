@@ -10,6 +10,7 @@ from xml.etree import ElementTree
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.library import shell_library
+from pulumi_pacemaker.base.limits import SCRATCH
 from pulumi_pacemaker.pacemaker import serving
 
 COMMAND_TIMEOUT_SECONDS = 15
@@ -22,11 +23,11 @@ def run(argv: List[str]) -> bytes:
 
 @contextlib.contextmanager
 def file_with(content: bytes) -> Iterator[str]:
-    """The path of a temporary file. launcher.sh sets TMPDIR to a folder in memory."""
-    with tempfile.NamedTemporaryFile() as file:
+    """The path of a temporary file that has no name in any folder, so that a process which is killed leaves none."""
+    with tempfile.TemporaryFile(dir=SCRATCH) as file:
         file.write(content)
         file.flush()
-        yield file.name
+        yield f"/proc/{os.getpid()}/fd/{file.fileno()}"
 
 
 def simulate(*source: str) -> ElementTree.Element:
@@ -135,6 +136,12 @@ class Status:
 def current_status(cache: Cache, check: str, service: str) -> Status:
     """The root element of the CIB counts each change, also of the status."""
     return cache.get("status", run(["cibadmin", "--query", "--no-children"]), lambda: Status(check, service))
+
+
+def last_status(cache: Cache) -> Status:
+    """What `current_status` has returned last, however old it is."""
+    status: Status = cache.entries["status"][2]
+    return status
 
 
 def publish(check: str, node: str, result: Optional[str]) -> None:

@@ -14,6 +14,7 @@ import syslog
 import time
 from typing import Dict, Set
 
+from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.base.owners import Process, output_of, owners_in, read_text
 
 ANSWER_SECONDS = 5
@@ -70,6 +71,6 @@ def kill_hung_daemons() -> None:
     if any(one.name == "corosync" for one in hung):
         return
     for daemon in hung:
-        syslog.syslog(syslog.LOG_ERR, f"killing {daemon.name}: it does not answer, and no node serves at the address")
+        log(syslog.LOG_ERR, f"killing {daemon.name}: it does not answer, and no node serves at the address")
         with contextlib.suppress(ProcessLookupError):
             os.kill(daemon.pid, signal.SIGKILL)

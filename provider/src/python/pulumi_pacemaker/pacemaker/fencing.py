@@ -19,6 +19,12 @@ def is_set_up(cib: Element) -> bool:
     return bool(devices_in(cib)) or has_levels or locations.properties_of(cib).get("have-watchdog") == "true"
 
 
+def is_enabled(cib: Element) -> bool:
+    properties = locations.properties_of(cib)
+    value = properties.get("fencing-enabled", properties.get("stonith-enabled", "true"))
+    return is_set_up(cib) and value.lower() in ("true", "yes", "on", "y", "1")
+
+
 def names(device: Element, node: str) -> bool:
     """A device without a fixed list of nodes may know any node."""
     options = options_of(device)

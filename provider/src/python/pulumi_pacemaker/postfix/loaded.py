@@ -1,5 +1,6 @@
 """Keeps the master.cf that the running master has loaded. The daemons read main.cf whenever they start."""
 
+import contextlib
 import os
 import time
 from pathlib import Path
@@ -31,6 +32,8 @@ def earlier_master(folder: str, queue: str, copy: Path) -> Optional[bytes]:
         return None
     if copied and seconds_since_load(queue) > seconds_since_edit(folder):
         return copied
-    copy.touch(0o600)
-    copy.write_bytes(content)
+    # On a full file system the copy stays empty, and the file counts as loaded.
+    with contextlib.suppress(OSError):
+        copy.touch(0o600)
+        copy.write_bytes(content)
     return None

@@ -16,6 +16,7 @@ from typing import Dict
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.locks import lock
+from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.base.owners import read_text
 from pulumi_pacemaker.postfix.instance import setting
 from pulumi_pacemaker.postfix.master import master_of
@@ -87,7 +88,7 @@ def set_temporary(folder: str, condition: str, settings: Dict[str, str]) -> None
         lock(file, LOCK_SECONDS)
         replace_main(folder, with_temporary(read_main(folder), condition, settings))
     change = f"sets {', '.join(settings)} while" if settings else "no longer has the settings that apply while"
-    syslog.syslog(syslog.LOG_WARNING, f"{folder}/main.cf {change} {condition}")
+    log(syslog.LOG_WARNING, f"{folder}/main.cf {change} {condition}")
     master = master_of(setting(folder, "queue_directory", Cache()))
     if master:
         os.kill(master.pid, signal.SIGHUP)

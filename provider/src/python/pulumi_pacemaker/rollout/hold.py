@@ -15,7 +15,7 @@ import time
 from typing import Iterator, List
 
 from pulumi_pacemaker.base.limits import scaled
-from pulumi_pacemaker.base.log import log_exception
+from pulumi_pacemaker.base.log import log, log_exception
 from pulumi_pacemaker.base.owners import Process
 from pulumi_pacemaker.postfix.configuration import ports_of
 from pulumi_pacemaker.postfix.master import master_of
@@ -66,7 +66,7 @@ def hold_master(folder: str, master: Process) -> Lease:
         wait_until(lambda: have_started(master), 1)
         lease = Lease(path)
         if not lease.is_supported:
-            syslog.syslog(syslog.LOG_WARNING, f"Postfix is not held, because {folder} has no file leases")
+            log(syslog.LOG_WARNING, f"Postfix is not held, because {folder} has no file leases")
             return lease
         cause = begin_reload(master, lease, path)
         if not cause:

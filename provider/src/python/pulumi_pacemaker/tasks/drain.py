@@ -13,6 +13,7 @@ from typing import Any, List, Optional
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.library import shell_library
+from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.delivery import retries
 from pulumi_pacemaker.pacemaker import cluster, ocf, ties
 from pulumi_pacemaker.postfix import instance, queued
@@ -28,7 +29,7 @@ STOP_TIMEOUT_SECONDS = 50
 
 def settings() -> Any:
     """The launcher has `DrainSettings` of agent/files.ts. It loses them just before autoDrain is turned off."""
-    return json.loads(os.environ.get("DRAIN_SETTINGS", "null"))
+    return json.loads(os.environ.get("DRAIN_SETTINGS") or "null")
 
 
 def supervisor_of(resource: str) -> str:
@@ -100,9 +101,7 @@ def deliver(resource: str) -> None:
         network = ties.network_ids(status.cib, resource, declared["network"])
         unknown = unknown_member(status, service, [*declared["known"], *network])
         if unknown:
-            syslog.syslog(
-                syslog.LOG_ERR, f'the mail is not delivered: it may need {unknown}, which is not in "requires"'
-            )
+            log(syslog.LOG_ERR, f'the mail is not delivered: it may need {unknown}, which is not in "requires"')
             return
         queue = instance.setting(config_folder(Cache()), "queue_directory", Cache())
         began = time.time()
@@ -116,9 +115,9 @@ def deliver(resource: str) -> None:
         output = subprocess.run(argv, stdout=subprocess.PIPE, env=environment)
         outcome = (output.stdout.decode("utf-8", "replace").splitlines() or [""])[-1]
         if outcome != "started":
-            syslog.syslog(syslog.LOG_WARNING, f"the drain has not started: {outcome} (exit code {output.returncode})")
+            log(syslog.LOG_WARNING, f"the drain has not started: {outcome} (exit code {output.returncode})")
             return
-        syslog.syslog(syslog.LOG_NOTICE, f"delivering the mail that {service} has left on this node")
+        log(syslog.LOG_NOTICE, f"delivering the mail that {service} has left on this node")
         await_attempts(resource, queue, began)
     finally:
         ended_file(resource).touch()

@@ -8,6 +8,7 @@ import time
 from typing import Dict, Iterator, List, Optional, Set
 
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.postfix import instance
 from pulumi_pacemaker.tasks import pause, resets, smtpd, sockets
 from pulumi_pacemaker.tasks.progress import NEW_SECONDS, Progress, Step, is_settled
@@ -41,7 +42,7 @@ class Ending:
             yield
         except (OSError, ValueError, subprocess.SubprocessError) as error:
             if not self.has_warned:
-                syslog.syslog(syslog.LOG_WARNING, f"sessions may stay open: {error}")
+                log(syslog.LOG_WARNING, f"sessions may stay open: {error}")
             self.has_warned = True
 
     def connections(self) -> List[sockets.Connection]:

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Optional, Set
 
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.delivery import pauses
 from pulumi_pacemaker.pacemaker import companions, ocf
 from pulumi_pacemaker.postfix import instance, queued
@@ -120,7 +121,7 @@ def await_quiet(service: str, ending: Ending, queue: Optional[str], deadline: fl
             return
         if time.monotonic() >= deadline:
             rest = f"{count} sessions are open" if count else "mail is still being delivered"
-            syslog.syslog(syslog.LOG_WARNING, f"the grace period of {service} has ended: {rest}")
+            log(syslog.LOG_WARNING, f"the grace period of {service} has ended: {rest}")
             ending.end_all(sessions)
             return
         if count:

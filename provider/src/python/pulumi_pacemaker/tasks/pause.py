@@ -7,6 +7,7 @@ import syslog
 import time
 from typing import Set, Tuple
 
+from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.delivery import pauses
 from pulumi_pacemaker.pacemaker import background
 from pulumi_pacemaker.tasks import rules, sockets
@@ -64,7 +65,7 @@ class Sessions:
                 self.ended |= rules.ended_clients(self.table)
         except subprocess.SubprocessError as error:
             if not self.has_warned:
-                syslog.syslog(syslog.LOG_WARNING, f"connections that clients reuse may stay open: {error}")
+                log(syslog.LOG_WARNING, f"connections that clients reuse may stay open: {error}")
             self.has_table, self.is_resetting, self.has_warned = False, False, True
 
 
