@@ -42,6 +42,8 @@ export interface BenchOptions {
   /** What the part "two-nodes" measures. */
   faults: readonly TwoNodeFault[];
   sides: readonly TwoNodeSide[];
+  /** With this, our side has the times that model/timing.ts derives, in place of those of the guide. */
+  toleratedPauseMs: number | undefined;
   /** How many primitives, in groups of five. */
   sizes: number[];
   /** How many clusters at once. */
@@ -86,6 +88,7 @@ results.svg and the tables of docs/reference/measurements.md.
   --rows LIST      for "two-nodes", with --out: only the faults whose names contain one of these texts (all)
                      ${twoNodeFaults.join("\n                     ")}
   --side NAME      for "two-nodes", with --out: only ours, or only keepalived (both)
+  --pause MS       for "two-nodes", with --out: derive our times from this tolerated pause (those of the guide)
   --sizes LIST     numbers of addresses, in groups of five (10,100,300). The previews take the largest. Above 100,
                    "scale" creates them once, and with Pulumi alone
   --clusters N     for "clusters" (10)
@@ -106,6 +109,7 @@ export function parseArguments(words: readonly string[]): BenchOptions {
       rounds: { type: "string" },
       rows: { type: "string" },
       side: { type: "string" },
+      pause: { type: "string" },
       sizes: { type: "string", default: "10,100,300" },
       clusters: { type: "string", default: "10" },
       writers: { type: "string", default: "200" },
@@ -121,8 +125,8 @@ export function parseArguments(words: readonly string[]): BenchOptions {
     if (!(parts as readonly string[]).includes(name)) throw new Error(`"${name}" is none of ${parts.join(", ")}.`);
   const sides = twoNodeSides.filter((name) => name === (values.side ?? name));
   if (sides.length === 0) throw new Error(`--side takes ${twoNodeSides.join(" or ")}, not "${values.side}".`);
-  if ((values.rows ?? values.side) !== undefined && values.out === undefined)
-    throw new Error("--rows and --side need --out, because the stored results come from a whole run.");
+  if ((values.rows ?? values.side ?? values.pause) !== undefined && values.out === undefined)
+    throw new Error("--rows, --side and --pause need --out, because the stored results come from a whole run.");
   return {
     help: values.help,
     report: values.report,
@@ -132,6 +136,7 @@ export function parseArguments(words: readonly string[]): BenchOptions {
     only: only.length > 0 ? (only as Part[]) : [...parts],
     faults: values.rows === undefined ? twoNodeFaults : faultsNamedBy(values.rows.split(",")),
     sides,
+    toleratedPauseMs: values.pause === undefined ? undefined : count("--pause", values.pause),
     sizes: values.sizes.split(",").map((size) => count("--sizes", size)),
     clusters: count("--clusters", values.clusters),
     writerRounds: count("--writers", values.writers),

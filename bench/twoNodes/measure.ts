@@ -40,7 +40,7 @@ const idleBenchmark = (name: TwoNodeSide | typeof addressAlone, lab: Lab): Bench
 /** Returns what could not be measured, and why. */
 export async function measureTwoNodes(
   labs: Pairs,
-  { faults, drillRounds: rounds }: BenchOptions,
+  { faults, drillRounds: rounds, toleratedPauseMs }: BenchOptions,
   figures: Figures,
   cleanUp: (() => void)[],
   say: Log,
@@ -58,7 +58,7 @@ export async function measureTwoNodes(
       await measure([idleBenchmark(addressAlone, lab)]);
       await project.run("destroy");
     }
-    project.change(relayProgram(), {});
+    project.change(relayProgram(toleratedPauseMs ? { timing: { toleratedPauseMs, nodes: 2, links: 1 } } : {}), {});
     await project.run("up");
     const side = ourSide(lab);
     await side.awaitWhole();

@@ -1,6 +1,8 @@
 /** The faults of a relay on containers with the service network. They may overlap, and end in any order. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { startNode, stopNode, type Lab } from "../../lab";
 import { onNode } from "../cluster";
+import { setProxyArp } from "../network/faults";
 import { dropHeartbeats, forgetTables, networks, setPorts, type Network, type PortState } from "./links";
 import { daemonsOf, setFrozen, signalDaemons, type Daemon, type Service } from "./processes";
 
@@ -10,6 +12,12 @@ export type Fault =
   /** Every node loses both networks. */
   | { readonly kind: "switch"; readonly keepsCarrier: boolean }
   | { readonly kind: "link"; readonly node: string; readonly network: Network; readonly keepsCarrier: boolean }
+  /** The node's port on the service network is down and up in turns. */
+  | { readonly kind: "flap"; readonly node: string }
+  /** The router answers for each address of the service network. */
+  | { readonly kind: "proxy" }
+  /** The file system /run has no free space. */
+  | { readonly kind: "full"; readonly node: string }
   /** Its end switches the node on, and does not wait for the boot. */
   | { readonly kind: "power"; readonly node: string }
   /** No process runs. With `isSilent` the kernel does not answer either, as in a paused virtual machine. */
@@ -25,6 +33,10 @@ export type Fault =
 const dropIns = "/run/systemd/system/pacemaker.service.d";
 const withoutRestart = `mkdir -p ${dropIns}; printf '[Service]\\nRestart=no\\n' >${dropIns}/lab.conf; systemctl daemon-reload`;
 const withRestart = `rm ${dropIns}/lab.conf; systemctl daemon-reload`;
+const fillRun = `mount -o remount,size=$(($(df -k --output=used /run | tail -1) + 1024))k /run
+  cat /dev/zero >/run/filler 2>/dev/null || :`;
+const emptyRun = "rm /run/filler; mount -o remount,size=20% /run";
+const flapMs = 2000;
 const startUnits = "systemctl start --no-block corosync pacemaker";
 
 export const nodeOf = (fault: Fault): string | undefined => ("node" in fault ? fault.node : undefined);
@@ -36,7 +48,7 @@ export function portState(faults: readonly Fault[], node: string, network: Netwo
     if (fault.kind === "switch" || (fault.kind === "link" && fault.network === network))
       return fault.keepsCarrier ? "dead" : "down";
     if (fault.kind === "freeze" && fault.isSilent) return "dead";
-    return fault.kind === "power" ? "down" : "up";
+    return fault.kind === "power" || (fault.kind === "flap" && network === "service") ? "down" : "up";
   });
   return (["down", "dead"] as const).find((state) => states.includes(state)) ?? "up";
 }
@@ -53,6 +65,10 @@ export function areSplit(faults: readonly Fault[], one: string, other: string): 
 export class Faults {
   /** Each fault that lasts, with the daemons that it has signalled. */
   private readonly lasting = new Map<Fault, readonly Daemon[]>();
+
+  /** The flapping ports that are up at the moment. */
+  private readonly flappedUp = new Set<Fault>();
+  private readonly flapping = new Map<Fault, Promise<void>>();
 
   constructor(private readonly lab: Lab) {}
 
@@ -72,6 +88,7 @@ export class Faults {
   async undo(...faults: Fault[]): Promise<void> {
     const ended = [...this.lasting].filter(([fault]) => faults.includes(fault));
     for (const fault of faults) this.lasting.delete(fault);
+    await Promise.all(faults.flatMap((fault) => this.flapping.get(fault) ?? []));
     await this.updateNetworks(faults);
     await Promise.all(ended.map(([fault, daemons]) => this.end(fault, daemons)));
   }
@@ -91,7 +108,8 @@ export class Faults {
   }
 
   private async updateNetworks(changed: readonly Fault[]): Promise<void> {
-    const { lab, active } = this;
+    const { lab } = this;
+    const active = this.active.filter((fault) => !this.flappedUp.has(fault));
     const work: Promise<void>[] = [];
     if (changed.some(({ kind }) => kind === "heartbeats"))
       for (const node of lab.nodes) {
@@ -106,18 +124,28 @@ export class Faults {
     await Promise.all(work);
   }
 
+  private async flap(fault: Fault): Promise<void> {
+    while (await sleep(flapMs).then(() => this.lasting.has(fault))) {
+      if (!this.flappedUp.delete(fault)) this.flappedUp.add(fault);
+      await this.updateNetworks([fault]);
+    }
+  }
+
   private async begin(fault: Fault): Promise<void> {
     const { lab } = this;
     if (fault.kind === "power") {
       // What was wrong with the node's processes ends with them.
       for (const other of this.active)
-        if (nodeOf(other) === fault.node && other.kind !== "link" && other.kind !== "power") this.lasting.delete(other);
+        if (nodeOf(other) === fault.node && !["link", "flap", "power"].includes(other.kind)) this.lasting.delete(other);
       await stopNode(lab, fault.node);
       await forgetTables(
         lab,
         lab.nodes.find(({ name }) => name === fault.node)!,
       );
     } else if (fault.kind === "freeze") setFrozen(lab, fault.node, true);
+    else if (fault.kind === "flap") this.flapping.set(fault, this.flap(fault));
+    else if (fault.kind === "proxy") await setProxyArp(lab, true);
+    else if (fault.kind === "full") await onNode(lab, fault.node, "sh", "-ec", fillRun);
     else if (fault.kind === "stall" || fault.kind === "kill") {
       const daemons = daemonsOf(lab, fault.node, fault.service).filter(({ name }) => name === (fault.daemon ?? name));
       this.lasting.set(fault, daemons);
@@ -132,6 +160,8 @@ export class Faults {
     const { lab } = this;
     if (fault.kind === "power") await startNode(lab, fault.node);
     else if (fault.kind === "freeze") setFrozen(lab, fault.node, false);
+    else if (fault.kind === "proxy") await setProxyArp(lab, false);
+    else if (fault.kind === "full") await onNode(lab, fault.node, "sh", "-ec", emptyRun);
     else if (fault.kind === "stall") signalDaemons(daemons, "SIGCONT");
     else if (fault.kind === "deadPacemaker")
       await onNode(lab, fault.node, "sh", "-ec", `${withRestart}; ${startUnits}`);

@@ -5,7 +5,7 @@ import type { Lab } from "../../lab";
 import { allProcesses, unifiedCgroup } from "../../lab/cgroups";
 
 /** "agents" stands for the daemon of this package's agents. */
-export const services = ["corosync", "pacemaker", "postfix", "agents"] as const;
+export const services = ["corosync", "pacemaker", "postfix", "agents", "systemd-journal"] as const;
 export type Service = (typeof services)[number];
 
 export interface Daemon {
@@ -29,7 +29,7 @@ function readProcess(pid: number, file: string): string {
 
 /** Returns the daemons of a service. That of the agents is the only process of its unit whose parent is systemd. */
 export function daemonsOf(lab: Lab, node: string, service: Service): Daemon[] {
-  const unit = new RegExp(`/${service === "agents" ? "pulumi-pacemaker-\\w+_agents" : service}(@-)?\\.service$`, "m");
+  const unit = new RegExp(`/${service === "agents" ? "pulumi-pacemaker-\\w+_agents" : service}(@-|d)?\\.service$`, "m");
   const parentOf = (pid: number): number => Number(/^PPid:\s*(\d+)/m.exec(readProcess(pid, "status"))?.[1]);
   return allProcesses(payloadOf(lab, node))
     .filter((pid) => unit.test(readProcess(pid, "cgroup")))

@@ -3,6 +3,7 @@ import type { TestContext } from "node:test";
 import { withoutQuorum } from "../../examples/from-scratch/withoutQuorum";
 import type { Lab, Suite } from "../../lab";
 import { addServiceNetwork, serviceFloatingAddress } from "../../lab/serviceNetwork";
+import { timingOf, type TimingInputs } from "../../provider/src/model/timing";
 import { freshMachines, makeProject, oneSuite, succeeded, type Project } from "../cluster";
 import { deliveryInputs } from "../delivery/stack";
 import { everywhere, waitForResults } from "../postfix/stack";
@@ -16,6 +17,8 @@ export interface RelayOptions {
   readonly inputs?: object;
   /** Further cluster properties. */
   readonly properties?: object;
+  /** Derives the times from these, in place of those of the example. */
+  readonly timing?: TimingInputs;
 }
 
 const secondAddress = `
@@ -26,14 +29,18 @@ const ip6 = new pacemaker.FloatingIp(
 );`;
 
 /** The program for machines of the stage "installed". */
-export function relayProgram({ hasIpv6 = false, main, inputs, properties }: RelayOptions = {}): string {
-  const stack = { ...deliveryInputs("hot", main), ...withoutQuorum.stack, strandedMail: "leave", ...inputs };
+export function relayProgram({ hasIpv6 = false, main, inputs, properties, timing }: RelayOptions = {}): string {
+  const derived = timing && timingOf(timing);
+  const values = derived
+    ? { ...derived, stack: { ...withoutQuorum.stack, healthCheck: derived.healthCheck } }
+    : withoutQuorum;
+  const stack = { ...deliveryInputs("hot", main), ...values.stack, strandedMail: "leave", ...inputs };
   const members = hasIpv6 ? 'members: [{ id: ip6.resourceId, place: "before" }], ' : "";
   return `
-const cluster = new pacemaker.Cluster("mail", { connection, ...${JSON.stringify(withoutQuorum.cluster)} });
+const cluster = new pacemaker.Cluster("mail", { connection, ...${JSON.stringify(values.cluster)} });
 const properties = new pacemaker.ClusterProperties("properties", {
   connection: cluster.connection,
-  properties: ${JSON.stringify({ ...withoutQuorum.properties, ...properties })},
+  properties: ${JSON.stringify({ ...values.properties, ...properties })},
 });${hasIpv6 ? secondAddress : ""}
 new pacemaker.SmtpStack(
   "smtp",

@@ -35,12 +35,14 @@ class RunningCheck:
 /** Does what systemd does for the daemon's unit. The file "unit" exists while that is loaded, and has the pid. */
 const supervisor = (root: string) => `[ ! -e ${root}/unit ] || exit 1
   : >${root}/unit
-  for word; do launcher=$previous previous=$word; done
+  for word; do
+    launcher=$previous previous=$word
+    case $word in ExecStopPost=-*) export clean_up="\${word#*=-}" ;; esac
+  done
   setsid sh -c 'for _ in 1 2 3; do
       "$0" daemon & echo $! >${root}/unit; wait $!; code=$?
-      case $code in 0 | 143) result=success ;; *) result=exit-code ;; esac
-      SERVICE_RESULT=$result EXIT_STATUS=$code "$0" ended
-      [ $result != success ] || break
+      eval "$clean_up"
+      case $code in 0 | 143) break ;; esac
     done; rm ${root}/unit' "$launcher" </dev/null >/dev/null 2>&1 &`;
 const systemctl = (root: string) => `echo "$*" >>${root}/systemctl
   case $1 in

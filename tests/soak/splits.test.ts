@@ -22,6 +22,7 @@ const daemons = {
   pacemaker: ["pacemakerd", "pacemaker-based"],
   postfix: ["master", "qmgr"],
   agents: ["agents"],
+  "systemd-journal": ["systemd-journal"],
 };
 const power = (node: string): Fault => ({ kind: "power", node });
 const split = (...sides: string[][]): Fault => ({ kind: "heartbeats", sides });

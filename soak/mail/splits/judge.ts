@@ -26,6 +26,12 @@ function stopsCluster(fault: Fault): boolean {
   return fault.kind === "deadPacemaker" || (fault.kind === "kill" && fault.service === "corosync");
 }
 
+/** Postfix waits for a log that hangs. */
+function stopsPostfix(fault: Fault): boolean {
+  if (fault.kind === "stall" && fault.service === "systemd-journal") return true;
+  return fault.kind === "freeze" || ("service" in fault && fault.service === "postfix");
+}
+
 /**
  * A node could take mail if it runs, has its service network and an undisturbed Postfix, and either has the addresses
  * or has a corosync and a Pacemaker with which to start them. It needs no other node.
@@ -34,8 +40,7 @@ export function ableNodes(nodes: readonly string[], faults: readonly Fault[], ho
   return nodes.filter((node) => {
     const own = faults.filter((fault) => nodeOf(fault) === node);
     if (portState(faults, node, "service") !== "up") return false;
-    if (own.some((fault) => fault.kind === "freeze" || ("service" in fault && fault.service === "postfix")))
-      return false;
+    if (own.some(stopsPostfix)) return false;
     return holders.includes(node) || !own.some(stopsCluster);
   });
 }

@@ -1,7 +1,7 @@
 /** Draws a round of the splits soak from the nodes, their links and their daemons. */
 import { Random } from "../../../harness/random";
 import { nodeOf, type Fault } from "../../../harness/withoutQuorum/faults";
-import { networks } from "../../../harness/withoutQuorum/links";
+import { networks, type Network } from "../../../harness/withoutQuorum/links";
 import { services, type Service } from "../../../harness/withoutQuorum/processes";
 
 export interface System {
@@ -73,6 +73,10 @@ function drawFaults(random: Random, system: System): Fault[] {
     [1, () => [{ kind: "freeze", node, isSilent: random.chance(0.5) }]],
     [5, () => [drawSignal(random, system, node, random.pick(services))]],
     [1, () => [{ kind: "deadPacemaker", node }]],
+    [1, () => [{ kind: "stall", node, service: "systemd-journal" }]],
+    [1, () => [{ kind: "full", node }]],
+    [1, () => [{ kind: "flap", node }]],
+    [1, () => [{ kind: "proxy" }]],
   ];
   return random.pick(kinds.flatMap(([weight, draw]) => Array<typeof draw>(weight).fill(draw)))();
 }
@@ -99,12 +103,14 @@ function serviceOf(fault: Fault): Service | undefined {
   return "service" in fault ? fault.service : undefined;
 }
 
+const networkOf = (fault: Fault): Network | undefined =>
+  fault.kind === "flap" ? "service" : fault.kind === "link" ? fault.network : undefined;
+
 /** Whether the later fault could not begin or end, or would add nothing, while the earlier one lasts. */
 export function excludes(earlier: Fault, later: Fault): boolean {
   if (nodeOf(earlier) !== nodeOf(later)) return false;
-  if (earlier.kind === "link" && later.kind === "link") return earlier.network === later.network;
-  if (earlier.kind === "link" || later.kind === "link") return false;
-  if (nodeOf(later) === undefined) return earlier.kind === "switch" && later.kind === "switch";
+  if (networkOf(earlier) || networkOf(later)) return networkOf(earlier) === networkOf(later);
+  if (nodeOf(later) === undefined) return earlier.kind === later.kind && later.kind !== "heartbeats";
   if (later.kind === "power") return earlier.kind === "power";
   return !serviceOf(earlier) || !serviceOf(later) || serviceOf(earlier) === serviceOf(later);
 }
@@ -154,6 +160,12 @@ export function describeFault(fault: Fault): string {
       return `no switch, ${carrier}`;
     case "link":
       return `no ${fault.network} network on ${fault.node}, ${carrier}`;
+    case "flap":
+      return `a flapping port on ${fault.node}`;
+    case "proxy":
+      return "a router that answers for every address";
+    case "full":
+      return `a full /run on ${fault.node}`;
     case "power":
       return `no power on ${fault.node}`;
     case "freeze":

@@ -58,8 +58,7 @@ export async function assertClosedToLocalUsers(project: Project, awaitRest: () =
     /cluster\.lock$/,
     /^\/tmp\/pacemaker-\w+\/requests$/,
     /^\/run\/pulumi-pacemaker-(?!hops\/)\w+\/.*\/main\.cf$/,
-    /smtp_check\.decision$/,
-    /smtp_check\.gatekeeper$/,
+    /smtp_agents\/smtp_check\.settings$/,
     /smtp_grace\.started$/,
     /drill\.lock$/,
   ])

@@ -215,9 +215,9 @@ test(`a service network (${suite})`, async (t) => {
   await t.test("a node whose corosync has died stops announcing the address", async () => {
     const node = await whole();
     await sh(lab, node, "systemctl mask --runtime corosync; pkill -KILL -x corosync");
-    const hasWatcher = `read pid _ </run/resource-agents/smtp_check.watcher; readlink /proc/$pid/exe || :`;
+    const daemon = "systemctl show --value --property ActiveState pulumi-pacemaker-smtp_agents";
     try {
-      await eventually("the end of its watcher", async () => (await sh(lab, node, hasWatcher)) === "" || undefined, 60);
+      await eventually("the daemon's end", async () => /^inactive/.test(await sh(lab, node, daemon)) || undefined, 150);
       const mac = await macOf(lab, node);
       await eventually("the router to learn", async () => (await routersEntry(lab, 4)) !== mac || undefined, 60);
     } finally {

@@ -231,7 +231,7 @@ test("a relay without quorum", async (t) => {
     await awaitGate(lab, other, "served");
     await sh(lab, other, `cp -p ${agents} /root/agents; echo 'raise SystemExit(1)' >${agents}`);
     try {
-      await sh(lab, other, "read pid _ </run/resource-agents/smtp_check.gatekeeper; kill -KILL $pid");
+      await sh(lab, other, "systemctl kill --signal KILL pulumi-pacemaker-smtp_agents || :");
       await faults.cause({ kind: "power", node: holder });
       await awaitHolders(lab, other);
       assert.match(await banner(lab), new RegExp(other));
@@ -246,8 +246,8 @@ test("a relay without quorum", async (t) => {
       project.writeProgram(relayProgram({ hasIpv6: true, inputs: { waitForQuorum: true }, properties }));
       succeeded(await project.up());
       for (const { name } of lab.nodes)
-        await eventually(`the end of the gatekeeper on ${name}`, () =>
-          sh(lab, name, "test ! -e /run/resource-agents/smtp_check.gatekeeper"),
+        await eventually(`the settings without a gate on ${name}`, () =>
+          sh(lab, name, "grep -x OCF_CHECK_LEVEL=11 /run/resource-agents/smtp_agents/smtp_check.settings"),
         );
       project.writeProgram(relayProgram({ hasIpv6: true, properties }));
       succeeded(await project.up());

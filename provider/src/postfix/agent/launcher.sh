@@ -53,23 +53,19 @@ store_settings() {
 send_pulse() { [ -p "$pulse" ] && echo "$1" 1<>"$pulse"; }
 
 # Pacemaker does not wait for the start. "Before" makes the daemon outlast Pacemaker when the node shuts down.
+# A daemon that has come up removes the files "starting" and "failed". check/sickness.py creates the file "aside".
 start_daemon() {
-  timeout 10 systemd-run --quiet --no-block --collect --unit "$unit" --description "The agents of ${OCF_RESKEY_service-}" \
+  aside=$DAEMON_HOME/aside
+  clean_up="[ ! -e $aside ] || systemctl kill --signal CONT corosync.service; rm -f $pulse $aside"
+  if timeout 10 systemd-run --quiet --no-block --collect --unit "$unit" --description "The agents of ${OCF_RESKEY_service-}" \
     --setenv "HA_RSCTMP=$state" -p Type=notify -p WatchdogSec=10 -p TimeoutStartSec=60 -p TimeoutStopSec=2 \
     -p Restart=on-failure -p StartLimitBurst=3 -p LimitCORE=0 -p "SyslogIdentifier=${agents%.py}" \
-    -p "Before=pacemaker.service pacemaker_remote.service" -p "ExecStopPost=-$0 ended" "$0" daemon 2>/dev/null ||
+    -p "Before=pacemaker.service pacemaker_remote.service" -p "ExecStopPost=-/bin/sh -c '$clean_up'" "$0" daemon 2>/dev/null; then
+    [ ! -e "$DAEMON_HOME/starting" ] || true >"$DAEMON_HOME/failed"
+    true >"$DAEMON_HOME/starting"
+  else
     [ "$(timeout 10 systemctl show --value --property LoadState "$unit")" = loaded ]
-}
-
-# systemd runs this after each end of the daemon. One that has failed before any work was done counts as broken.
-clean_up_daemon() {
-  [ ! -e "$DAEMON_HOME/aside" ] || systemctl kill --signal CONT corosync.service
-  for file in "$DAEMON_HOME"/*.settings; do
-    [ "${SERVICE_RESULT-}" = success ] || [ "${EXIT_STATUS-}" = 75 ] || [ ! -e "$file" ] ||
-      [ -e "${file%.*}.works" ] || true >"${file%.*}.error"
-  done
-  rm -f "$pulse" "$DAEMON_HOME/aside" "$DAEMON_HOME"/*.works
-  rmdir "$DAEMON_HOME" 2>/dev/null
+  fi
 }
 
 # Takes a node, the name of an attribute, and options of crm_attribute.
@@ -164,11 +160,13 @@ run_monitor() {
     report_fault error
   elif ! send_pulse "$resource" && ! command -v "$(find_python)" >/dev/null; then
     report_fault no-python
-  elif ! { [ -p "$pulse" ] || { [ -s "$package" ] && start_daemon; }; } || [ -e "${settings%.*}.error" ]; then
+  elif [ ! -p "$pulse" ] && ! start_daemon; then
+    report_fault error
+  elif [ -e "$DAEMON_HOME/failed" ] || [ -e "${settings%.*}.error" ]; then
     report_fault error
   elif [ -e "${settings%.*}.timeout" ]; then
     report_fault timeout
-  elif [ -e "${settings%.*}.works" ] && [ ! -e "$working" ]; then
+  elif [ -p "$pulse" ] && [ -e "${settings%.*}.works" ] && [ ! -e "$working" ]; then
     attribute "$node" "${resource}_broken" --delete && true >"$working"
   fi
 }
@@ -176,9 +174,11 @@ run_monitor() {
 # Returns when the daemon does no more work for this agent.
 leave_daemon() {
   [ ! -e "$settings" ] || flock --timeout 15 "$settings" rm -f "$settings"
-  ! is_health_check || timeout 10 systemctl stop "$unit" 2>/dev/null
+  ! is_health_check || { timeout 10 systemctl stop "$unit" 2>/dev/null && rm -f "$DAEMON_HOME/starting"; }
   rm -f "$settings" "${settings%.*}.works" "${settings%.*}.error" "${settings%.*}.timeout"
-  rmdir "$DAEMON_HOME" 2>/dev/null
+  # The daemon of the last agent ends by itself.
+  set -- "$DAEMON_HOME"/*.settings
+  [ -e "$1" ] || [ -e "$DAEMON_HOME/aside" ] || rm -rf "$DAEMON_HOME"
 }
 
 # Whether a cluster node is not a full member. Pacemaker 2.1.7 and later write a time or 0 in place of the words.
@@ -197,7 +197,7 @@ await_gatekeeper() {
   IFS=. read -r now _ </proc/uptime
   end=$((now + 10))
   while [ -e "$request" ] && [ "$now" -lt "$end" ]; do
-    [ -e "$DAEMON_HOME/$resource.works" ] || [ -z "$(attribute "$node" "${resource}_broken" --query)" ] || break
+    [ -p "$pulse" ] || [ -z "$(attribute "$node" "${resource}_broken" --query)" ] || break
     sleep 0.02
     IFS=. read -r now _ </proc/uptime
   done
@@ -255,7 +255,6 @@ prepare)
   ;;
 validate-all) ;;
 meta-data) metadata ;;
-ended) clean_up_daemon ;;
 deliver | daemon) exec env LC_ALL=C.UTF-8 "$(find_python)" -IS "$package" "$resource" "$action" ;;
 *) exit 3 ;;
 esac

@@ -6,13 +6,14 @@ from typing import Callable, List
 
 from pulumi_pacemaker.base.children import Errand
 from pulumi_pacemaker.base.log import log_exception
-from pulumi_pacemaker.check import alerts, hops, outdated, replicas, unblock
+from pulumi_pacemaker.check import alerts, brief, gatekeeper, hops, outdated, replicas, unblock
 from pulumi_pacemaker.check.notes import Notes
 from pulumi_pacemaker.check.sending import Sending
 from pulumi_pacemaker.check.step import Stepper
 from pulumi_pacemaker.decision.evidence import State
 from pulumi_pacemaker.decision.hops import refused_routes
 from pulumi_pacemaker.decision.situation import situation_of
+from pulumi_pacemaker.pacemaker import cluster
 from pulumi_pacemaker.postfix.instance import folder_of
 
 # A long queue and slow next hops take their time.
@@ -54,6 +55,13 @@ class Chores:
             self.repeat("the alerts", partial(alerts.publish, self.check, self.node, published, find))
 
     def review_settings(self) -> None:
+        published = self.stepper.status.attributes(self.node)
+        wanted = {
+            brief.attribute_of(self.check): self.settings.tests_network,
+            gatekeeper.attribute_of(self.check): self.settings.has_gate,
+        }
+        for attribute in (one for one, is_wanted in wanted.items() if published.get(one) and not is_wanted):
+            cluster.publish(attribute, self.node, None)
         Sending(self.stepper, self.notes).review()
         outdated.monitor(self.check, self.stepper.status, self.node, self.cache)
 

@@ -57,7 +57,7 @@ def remove_addresses(addresses: List[str]) -> None:
 
 class Sickness:
     def __init__(self, marker: Path) -> None:
-        """`marker` exists while corosync is stopped, so that launcher.sh lets it go on if the daemon ends."""
+        """`marker` exists while corosync is stopped, so that systemd lets it go on if the daemon ends."""
         self.marker = marker
         self.is_aside = False
         self.machine = Errand(Children(), LONGEST_TEST_SECONDS)
@@ -86,7 +86,8 @@ class Sickness:
         if not self.machine.is_running:
             self.is_aside = self.has_failed = False
             signal_corosync(signal.SIGCONT)
-            self.marker.unlink()
+            with contextlib.suppress(FileNotFoundError):
+                self.marker.unlink()
             log(syslog.LOG_WARNING, "corosync goes on: it was stopped while the disk or the log of this node hung")
         elif taken_addresses:
             self.removal.repeat(lambda: remove_addresses(taken_addresses), PAUSE_SECONDS)

@@ -21,6 +21,12 @@ IDLE_SECONDS = 60
 Variables = Dict[str, str]
 
 
+def remove(*files: Path) -> None:
+    for file in files:
+        with contextlib.suppress(FileNotFoundError):
+            file.unlink()
+
+
 def read_variables(file: Path) -> Optional[Variables]:
     """Returns None if the agent has stopped, or the file is not complete. It ends at its first empty line."""
     with contextlib.suppress(FileNotFoundError):
@@ -59,9 +65,7 @@ class Agent:
         outcome = "timeout" if isinstance(failure, Overdue) else "error" if failure else "works"
         if self.file.exists() and not self.file.with_suffix(f".{outcome}").exists():
             self.file.with_suffix(f".{outcome}").touch()
-            for stale in [self.file.with_suffix(f".{one}") for one in OUTCOMES if one != outcome]:
-                with contextlib.suppress(FileNotFoundError):
-                    stale.unlink()
+            remove(*(self.file.with_suffix(f".{one}") for one in OUTCOMES if one != outcome))
         earlier, self.last_error = self.last_error, str(failure or "")
         if failure and self.last_error != earlier:
             log_lines(syslog.LOG_ERR, f"the monitor operation of {self.resource} could not finish: {failure}")

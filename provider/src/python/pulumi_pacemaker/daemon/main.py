@@ -12,7 +12,7 @@ from typing import Awaitable, Dict, List, Optional
 from pulumi_pacemaker.base.children import Children, Failure
 from pulumi_pacemaker.check.running import RunningCheck
 from pulumi_pacemaker.daemon import systemd
-from pulumi_pacemaker.daemon.agents import Agent, read_variables
+from pulumi_pacemaker.daemon.agents import Agent, read_variables, remove
 
 # launcher.sh has systemd kill a daemon that gives no sign of life for several times as long.
 WATCHDOG_SECONDS = 2
@@ -29,12 +29,12 @@ class Daemon:
         self.check: Optional[RunningCheck] = None
         self.tasks: List[asyncio.Future[None]] = []
         pipe = home / "pulse"
-        with contextlib.suppress(FileNotFoundError):
-            pipe.unlink()
+        remove(pipe)
         os.mkfifo(pipe)
         self.pipe = os.open(pipe, os.O_RDWR | os.O_NONBLOCK)
         # A file that is open can be examined without the disk.
-        self.code = {one: os.fstat(one).st_ctime_ns for one in map(open_path, (sys.argv[0], sys.executable))}
+        code = [os.open(one, os.O_PATH | flag) for one in (sys.argv[0], sys.executable) for flag in (0, os.O_NOFOLLOW)]
+        self.code = {one: os.fstat(one).st_ctime_ns for one in code}
 
     def run(self) -> int:
         for file in self.home.glob("*.settings"):
@@ -99,6 +99,7 @@ class Daemon:
             if is_replaced or not os.fstat(self.pipe).st_nlink:
                 self.restart()
             await asyncio.sleep(WATCHDOG_SECONDS)
+            remove(self.home / "starting", self.home / "failed")
         if self.check:
             with contextlib.suppress(Failure):
                 await Children().start(self.check.withdraw, 2 * WATCHDOG_SECONDS)
@@ -110,10 +111,6 @@ class Daemon:
             return False
         now = time.monotonic()
         return any(one.is_monitored(now) for one in self.agents.values()) or bool(self.check and self.check.is_needed())
-
-
-def open_path(path: str) -> int:
-    return os.open(path, os.O_PATH)
 
 
 def run() -> int:
