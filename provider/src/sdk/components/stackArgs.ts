@@ -232,11 +232,11 @@ export interface HealthCheckArgs {
   acceptsMail?: pulumi.Input<boolean | undefined>;
   /**
    * Whether the address leaves a node that has lost its link or its default route, or whose port passes no frames for
-   * `timeout`, if another node is better. For another route or address, it leaves after five minutes, by a planned move.
-   * Changing this restarts nothing. Default true.
+   * `timeout` (half of that with `waitForQuorum: false`), if another node is better. For another route or address, it
+   * leaves after five minutes, by a planned move. Changing this restarts nothing. Default true.
    */
   network?: pulumi.Input<boolean | undefined>;
-  /** The pause between two checks, in whole seconds. Default "5s". */
+  /** The pause between two checks, in whole seconds. A node without clients or changes checks less often. Default "5s". */
   interval?: pulumi.Input<string | undefined>;
   /** How long the check waits for each reply of Postfix, in whole seconds. Default "3s". */
   timeout?: pulumi.Input<string | undefined>;

@@ -18,6 +18,8 @@ from pulumi_pacemaker.daemon.agents import Agent, read_variables, remove
 WATCHDOG_SECONDS = 2
 # With this exit code, systemd starts the daemon anew.
 RESTART = 75
+# Some builds of Python lack this flag of open(2).
+O_PATH = 0o10000000
 
 
 class Daemon:
@@ -33,7 +35,7 @@ class Daemon:
         os.mkfifo(pipe)
         self.pipe = os.open(pipe, os.O_RDWR | os.O_NONBLOCK)
         # A file that is open can be examined without the disk.
-        code = [os.open(one, os.O_PATH | flag) for one in (sys.argv[0], sys.executable) for flag in (0, os.O_NOFOLLOW)]
+        code = [os.open(one, O_PATH | flag) for one in (sys.argv[0], sys.executable) for flag in (0, os.O_NOFOLLOW)]
         self.code = {one: os.fstat(one).st_ctime_ns for one in code}
 
     def run(self) -> int:
