@@ -79,6 +79,8 @@ class Gatekeeper:
         self.gate, self.published = gate_from(orders.published), orders.published
         # The tests of this node's Postfix that have failed in a row.
         self.misses = 0 if orders.serves else settings.failures
+        # Whether sickness.py has taken this node out of the cluster.
+        self.is_aside = False
         self.next_round = self.served_at = time.monotonic()
         # While a round waits for its answers: until when, and how late it has begun.
         self.answered_at, self.lateness = -math.inf, -1.0
@@ -136,7 +138,7 @@ class Gatekeeper:
             is_outranked=self.sights.is_outranked(),
             has_network=self.sights.has_network(pace, self.missing_nodes, now),
             is_heard=self.sights.is_heard(),
-            serves=self.misses < self.settings.failures,
+            serves=self.misses < self.settings.failures and not self.is_aside,
             was_paused=lateness > PAUSE_SECONDS,
         )
         earlier, self.gate = self.gate, decide_gate(sight, self.gate, now)

@@ -188,3 +188,5 @@ class RunningCheck:
         elif self.is_replaceable and (is_overdue or is_slow or not orders.serves):
             if holder_of(self.tables, brief.normal(orders.request.address)):
                 self.sickness.watch(partial(takes_mail, orders.request._replace(is_thorough=True), orders.unit), now)
+        if self.gatekeeper:
+            self.gatekeeper.is_aside = self.sickness.is_aside
