@@ -37,7 +37,7 @@ const supervisor = (root: string) => `[ ! -e ${root}/unit ] || exit 1
   : >${root}/unit
   for word; do
     launcher=$previous previous=$word
-    case $word in ExecStopPost=-*) export clean_up="\${word#*=-}" ;; esac
+    case $word in ExecStopPost=-*) export clean_up="$clean_up\${word#*=-};" ;; esac
   done
   setsid sh -c 'for _ in 1 2 3; do
       "$0" daemon & echo $! >${root}/unit; wait $!; code=$?

@@ -82,6 +82,7 @@ def node(monkeypatch, tmp_path):
     one = OneNode()
     monkeypatch.setattr(cluster, "run", one.run)
     monkeypatch.setattr(attempts, "probe", one.probe)
+    monkeypatch.setattr(step, "PROMPT_SECONDS", 0)
     monkeypatch.setattr(log, "SOCKET", str(tmp_path / "log"))
     monkeypatch.setenv("HA_RSCTMP", str(tmp_path))
     options = dict(service="mx", address="ip", ip="::1", port="25", timeout="0", failures="2")

@@ -55,12 +55,13 @@ send_pulse() { [ -p "$pulse" ] && echo "$1" 1<>"$pulse"; }
 # Pacemaker does not wait for the start. "Before" makes the daemon outlast Pacemaker when the node shuts down.
 # A daemon that has come up removes the files "starting" and "failed". check/sickness.py creates the file "aside".
 start_daemon() {
-  aside=$DAEMON_HOME/aside
-  clean_up="[ ! -e $aside ] || systemctl kill --signal CONT corosync.service; rm -f $pulse $aside"
+  # systemd 252 does not read a semicolon in a transient unit back as it was given.
+  resume="[ ! -e $DAEMON_HOME/aside ] || systemctl kill --signal CONT corosync.service"
   if timeout 10 systemd-run --quiet --no-block --collect --unit "$unit" --description "The agents of ${OCF_RESKEY_service-}" \
     --setenv "HA_RSCTMP=$state" -p Type=notify -p WatchdogSec=10 -p TimeoutStartSec=60 -p TimeoutStopSec=2 \
     -p Restart=on-failure -p StartLimitBurst=3 -p LimitCORE=0 -p "SyslogIdentifier=${agents%.py}" \
-    -p "Before=pacemaker.service pacemaker_remote.service" -p "ExecStopPost=-/bin/sh -c '$clean_up'" "$0" daemon 2>/dev/null; then
+    -p "Before=pacemaker.service pacemaker_remote.service" -p "ExecStopPost=-/bin/sh -c '$resume'" \
+    -p "ExecStopPost=-/bin/rm -f $pulse $DAEMON_HOME/aside" "$0" daemon 2>/dev/null; then
     [ ! -e "$DAEMON_HOME/starting" ] || true >"$DAEMON_HOME/failed"
     true >"$DAEMON_HOME/starting"
   else
@@ -117,12 +118,13 @@ publish_fault() {
   timeout 2 logger -p daemon.err -t "$resource" "the agent does not work: $fault"
 }
 
-# Whether the task "grace" stops because the health check has banned this node for a failure. Clients then need not wait
-# for Python to find that out. decision/grades.py has the grades.
+# Whether the task "grace" stops because Postfix was reported as failed, or the health check has banned this node for a
+# failure. Clients then need not wait for Python to find that out. decision/grades.py has the grades.
 is_failover() {
   checks="//primitive[@provider='pulumi-pacemaker'][.//nvpair[@name='service' and @value='${OCF_RESKEY_service-}']]/@id"
   ban="nvpair[@value='banned'][@name=$checks] and not(nvpair[contains(@name, '_grade') and @value < 4])"
-  [ "$task" = grace ] && cib_has "/cib/status/node_state[@uname='$node']/transient_attributes/instance_attributes[$ban]"
+  report="lrm_rsc_op[@id='${OCF_RESKEY_service-}_last_0' and @operation='asyncmon']"
+  [ "$task" = grace ] && cib_has "/cib/status/node_state[@uname='$node'][.//instance_attributes[$ban] or .//$report]"
 }
 
 mark_started() { [ -e "$started" ] || { (umask 022 && mkdir -p "$state") && true >"$started"; }; }

@@ -18,6 +18,7 @@ from pulumi_pacemaker.postfix.instance import folder_of
 
 # A long queue and slow next hops take their time.
 CHORE_SECONDS = 900
+SETTINGS_SECONDS = 15
 
 
 def logged(name: str, work: Callable[[], object]) -> None:
@@ -38,10 +39,10 @@ class Chores:
     def repeat(self, name: str, work: Callable[[], object], pause: float = 0) -> None:
         self.errands[name].repeat(partial(logged, name, work), pause)
 
-    def start(self) -> None:
-        """Each chore has at most one child at a time."""
+    def start(self, has_changed: bool) -> None:
+        """Each chore has at most one child at a time. `has_changed` tells of a recent change of the cluster or the links."""
         status, facts, is_wanted = self.stepper.status, self.stepper.facts, self.settings.tests_intake
-        self.repeat("the settings", self.review_settings)
+        self.repeat("the settings", self.review_settings, 0 if has_changed else SETTINGS_SECONDS)
         if is_wanted and self.stepper.decision.memory.evidence.state is State.PASSED:
             arguments = status, self.settings.service, self.node, self.notes, self.settings.timeout, self.cache
             self.repeat("the deliveries", partial(unblock.review_deliveries, *arguments), unblock.REVIEW_SECONDS)

@@ -20,8 +20,6 @@ from pulumi_pacemaker.decision.verdicts import Verdict
 from pulumi_pacemaker.pacemaker import cluster, ocf
 
 POLL_SECONDS = 0.1
-# After a pass within this time, Pacemaker is not asked again.
-PROMPT_SECONDS = 1
 
 
 async def sleep_until(moment: float) -> None:
@@ -73,7 +71,7 @@ class Monitor:
         # The first attempt has begun with the silence that has caused the suspicion, if that has gone on since.
         started = max(self.suspected_since or now, now - self.settings.timeout / 4)
         self.suspected_since = None
-        decision = await self.stepper.step(lambda facts: facts._replace(crashed=self.crashed()))
+        decision = await self.stepper.step(lambda facts: facts._replace(crashed=self.crashed()), is_routine=True)
         await self.test(decision, occasion, started)
         question = self.question()
         self.suspicion.overlook_connections()
@@ -120,7 +118,7 @@ class Monitor:
             # An attempt says nothing if Pacemaker has stopped or started something meanwhile.
             return facts._replace(attempt=attempt if facts.role == role else None)
 
-        return await self.stepper.step(sense, 0 if attempt.fault else PROMPT_SECONDS)
+        return await self.stepper.step(sense, is_routine=not attempt.fault)
 
     async def publish_findings(self, is_lazy: bool = False) -> None:
         """With `is_lazy`, findings that are published already are not renewed."""

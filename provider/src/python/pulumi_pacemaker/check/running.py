@@ -106,7 +106,7 @@ class RunningCheck:
             try:
                 await self.monitor.run()
                 self.give_orders(time.monotonic())
-                self.chores.start()
+                self.chores.start(self.monitor.pace.has_changed_lately(time.monotonic()))
                 self.report(None)
             except Failure as failure:
                 self.monitor.pace.note_change(time.monotonic())

@@ -1,6 +1,7 @@
 """Observes, decides and acts. The steps take turns, and the part of each that asks Pacemaker runs in a child."""
 
 import asyncio
+import math
 import time
 from functools import partial
 from typing import Callable, List, Tuple
@@ -18,6 +19,9 @@ from pulumi_pacemaker.pacemaker.ocf import option
 
 # A step may wait for several commands.
 STEP_SECONDS = 4 * cluster.COMMAND_TIMEOUT_SECONDS
+# How long an answer of Pacemaker serves a routine step while the CIB is unchanged, and where that cannot be told.
+TRUSTED_SECONDS = 60
+PROMPT_SECONDS = 1
 
 Sense = Callable[[Facts], Facts]
 
@@ -43,7 +47,8 @@ class Stepper:
         # The state of the CIB at the last step, and at the last call of `notice_changes`.
         self.mark: changes.Mark = {}
         self.seen: changes.Mark = {}
-        self.has_written = False
+        # When Pacemaker has last been asked, unless a step has failed or acted since.
+        self.asked_at = -math.inf
 
     @property
     def status(self) -> cluster.Status:
@@ -59,12 +64,19 @@ class Stepper:
             self.alarm.set(now if self.seen == earlier else now + LOOK_SECONDS)
         return self.seen != self.mark
 
-    async def step(self, sense: Sense = lambda facts: facts, status_seconds: float = 0) -> Decision:
-        """Raises a Failure, and does nothing, if Pacemaker does not answer. It is not asked within `status_seconds`."""
+    def is_unchanged(self, now: float) -> bool:
+        if not self.mark:
+            return now < self.asked_at + PROMPT_SECONDS
+        return now < self.asked_at + TRUSTED_SECONDS and changes.sample(self.mark) == self.mark
+
+    async def step(self, sense: Sense = lambda facts: facts, is_routine: bool = False) -> Decision:
+        """Raises a Failure, and does nothing, if Pacemaker does not answer. A routine step asks only after a change."""
         async with self.turn:
             self.alarm.clear()
-            is_recent = status_seconds > 0 and time.monotonic() < self.facts.read_at + status_seconds
-            work = partial(self.observe_and_decide, sense, is_recent and not self.has_written)
+            now = time.monotonic()
+            is_known = is_routine and self.is_unchanged(now)
+            self.asked_at, asked_at = -math.inf, self.asked_at if is_known else now
+            work = partial(self.observe_and_decide, sense, is_known)
             self.mark, self.facts, self.brief, decision = await self.children.start(work, STEP_SECONDS)
             self.decision = decision
             for moment in filter(None, (decision.wake_at, decision.announce_at)):
@@ -72,18 +84,18 @@ class Stepper:
             for follow in self.followers:
                 follow()
             actions = [one for one in decision.actions if one.kind is not Do.ANNOUNCE]
-            self.has_written = bool(actions)
             if actions:
                 await self.children.start(partial(self.act, actions), STEP_SECONDS)
+            else:
+                self.asked_at = asked_at
         return decision
 
-    def observe_and_decide(self, sense: Sense, is_recent: bool) -> Tuple[changes.Mark, Facts, Brief, Decision]:
-        if not is_recent:
+    def observe_and_decide(self, sense: Sense, is_known: bool) -> Tuple[changes.Mark, Facts, Brief, Decision]:
+        if not is_known:
             self.mark = changes.take_mark()
             status = cluster.current_status(self.cache, self.check, self.settings.service)
-            facts, self.brief = read_facts(status, self.check, self.node, self.settings)
-            self.facts = facts._replace(read_at=time.monotonic())
-        facts = self.facts._replace(attempt=None, crashed=())
+            self.facts, self.brief = read_facts(status, self.check, self.node, self.settings)
+        facts = self.facts._replace(read_at=time.monotonic(), attempt=None, crashed=())
         for one in (*self.sensors, sense):
             facts = one(facts)
         self.facts = facts
