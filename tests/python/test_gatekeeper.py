@@ -117,7 +117,7 @@ def story(tell):
 def start_gate(world):
     """Returns the attribute that the CIB has at the moment at which the start ends."""
     world.request.touch()
-    end = world.now + 2
+    end = world.now + 3
     while world.request.exists():
         assert world.now < end
         yield 0

@@ -40,7 +40,7 @@ class Chores:
         self.errands[name].repeat(partial(logged, name, work), pause)
 
     def start(self, has_changed: bool) -> None:
-        """Each chore has at most one child at a time. `has_changed` tells of a recent change of the cluster or the links."""
+        """Each chore has one child at most. `has_changed` tells of a recent change of the cluster or the links."""
         status, facts, is_wanted = self.stepper.status, self.stepper.facts, self.settings.tests_intake
         self.repeat("the settings", self.review_settings, 0 if has_changed else SETTINGS_SECONDS)
         if is_wanted and self.stepper.decision.memory.evidence.state is State.PASSED:
