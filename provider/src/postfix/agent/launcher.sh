@@ -52,7 +52,7 @@ store_settings() {
 # Takes the line. Opened for reading too, the pipe never makes this wait for the daemon.
 send_pulse() { [ -p "$pulse" ] && echo "$1" 1<>"$pulse"; }
 
-# Pacemaker does not wait for the start. "Before" makes the daemon outlast Pacemaker when the node shuts down.
+# Pacemaker does not wait for the start. Without dependencies, a shutdown leaves the daemon to the stop of the check.
 # A daemon that has come up removes the files "starting" and "failed". check/sickness.py creates the file "aside".
 start_daemon() {
   # systemd 252 does not read a semicolon in a transient unit back as it was given.
@@ -60,7 +60,7 @@ start_daemon() {
   if timeout 10 systemd-run --quiet --no-block --collect --unit "$unit" --description "The agents of ${OCF_RESKEY_service-}" \
     --setenv "HA_RSCTMP=$state" -p Type=notify -p WatchdogSec=10 -p TimeoutStartSec=60 -p TimeoutStopSec=2 \
     -p Restart=on-failure -p StartLimitBurst=3 -p LimitCORE=0 -p "SyslogIdentifier=${agents%.py}" \
-    -p "Before=pacemaker.service pacemaker_remote.service" -p "ExecStopPost=-/bin/sh -c '$resume'" \
+    -p DefaultDependencies=no -p "ExecStopPost=-/bin/sh -c '$resume'" \
     -p "ExecStopPost=-/bin/rm -f $pulse $DAEMON_HOME/aside" "$0" daemon 2>/dev/null; then
     [ ! -e "$DAEMON_HOME/starting" ] || true >"$DAEMON_HOME/failed"
     true >"$DAEMON_HOME/starting"
