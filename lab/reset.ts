@@ -149,6 +149,7 @@ for unit in $wanted; do
   systemctl is-enabled --quiet $unit || systemctl enable --quiet $unit
 done
 if systemctl is-enabled --quiet $optional; then systemctl disable --quiet $optional; fi
+systemctl stop 'pulumi-pacemaker-*_agents.service'
 systemctl reset-failed
 if systemctl is-active --quiet $optional; then systemctl stop $optional; fi
 
