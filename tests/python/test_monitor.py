@@ -109,6 +109,12 @@ def test_an_attempt_during_which_a_companion_fails_does_not_count(node, monkeypa
     assert node.monitor() == ""
 
 
+def test_a_new_daemon_goes_on_with_the_memory_of_the_last_one(node):
+    node.monitor(problem=Problem("hung", "it is silent"))
+    fault = step.Stepper("check", InProcess()).decision.memory.evidence.proven_fault()
+    assert fault and fault.reason == "it is silent"
+
+
 def test_a_member_that_stays_stopped_does_not_turn_the_check_off(node, monkeypatch):
     monkeypatch.setattr(notes, "MAX_WAIT_SECONDS", 0)
     assert [node.monitor(dovecot="Stopped"), node.monitor(dovecot="Starting")] == ["attempt passed", "cleared"]

@@ -11,8 +11,9 @@ from pulumi_pacemaker.base.children import Children
 from pulumi_pacemaker.check.acting import carry_out
 from pulumi_pacemaker.check.brief import Brief
 from pulumi_pacemaker.check.observing import placement, read_facts, read_settings
+from pulumi_pacemaker.check.saved import SavedMemory
 from pulumi_pacemaker.decision.actions import Action, Do
-from pulumi_pacemaker.decision.decide import LOOK_SECONDS, Decision, Memory, decide
+from pulumi_pacemaker.decision.decide import LOOK_SECONDS, Decision, decide
 from pulumi_pacemaker.decision.facts import Facts
 from pulumi_pacemaker.pacemaker import changes, cluster
 from pulumi_pacemaker.pacemaker.ocf import option
@@ -40,7 +41,8 @@ class Stepper:
         # Each sensor adds its facts in the child. Each follower is called after a step.
         self.sensors: List[Sense] = []
         self.followers: List[Callable[[], None]] = []
-        self.decision = Decision(Memory(), [])
+        self.saved = SavedMemory(check)
+        self.decision = Decision(self.saved.load(), [])
         self.turn = asyncio.Lock()
         # It rings when a step is due that no attempt has caused.
         self.alarm = Alarm()
@@ -99,7 +101,9 @@ class Stepper:
         for one in (*self.sensors, sense):
             facts = one(facts)
         self.facts = facts
-        return self.mark, facts, self.brief, decide(self.placed_facts(), self.decision.memory, time.monotonic())
+        decision = decide(self.placed_facts(), self.decision.memory, time.monotonic())
+        self.saved.save(decision.memory)
+        return self.mark, facts, self.brief, decision
 
     def act(self, actions: List[Action]) -> None:
         for action in actions:

@@ -13,8 +13,8 @@ MOST_FRAMES = 9
 
 
 class Allowance:
-    def __init__(self) -> None:
-        self.times: Deque[float] = deque([-math.inf] * MOST_FRAMES, MOST_FRAMES)
+    def __init__(self, frames: int = MOST_FRAMES) -> None:
+        self.times: Deque[float] = deque([-math.inf] * frames, frames)
         # How many frames the test of the network must leave to the gate.
         self.reserved = 0
 

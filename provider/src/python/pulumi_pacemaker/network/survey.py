@@ -14,6 +14,8 @@ from pulumi_pacemaker.network.sensor import MOST_WITNESSES, Sensor
 
 # The wait for the answers of each round.
 ROUND_SECONDS = (0.02, 0.2, 0.8, 1, 1)
+# A host counts as silent only if each of these few rounds has asked it, so they leave none out.
+MOST_FRAMES = 1000
 
 
 def listen(sensor: Sensor) -> None:
@@ -28,7 +30,7 @@ def listen(sensor: Sensor) -> None:
 def main() -> None:
     request = json.loads(sys.argv[1])
     scope = Scope(**request["scope"])
-    sensor = Sensor(kernel.read_tables(), Allowance(), len(ROUND_SECONDS), len(ROUND_SECONDS))
+    sensor = Sensor(kernel.read_tables(), Allowance(MOST_FRAMES), len(ROUND_SECONDS), len(ROUND_SECONDS))
     sensor.update(scope, [report_from(one) for one in request.get("peers", [])])
     report = sensor.attachments
     held = [ip for ip in report if holder_of(sensor.tables, ip)]
