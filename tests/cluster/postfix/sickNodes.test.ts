@@ -103,7 +103,8 @@ test("sick nodes", async (t) => {
 
   await t.test("an idle node writes nothing to the mail log for minutes", async () => {
     await awaitWhole();
-    const lines = async () => Number(await sh(lab, "node-01", "journalctl --facility mail --quiet | grep -vc statistics:"));
+    const lines = async () =>
+      Number(await sh(lab, "node-01", "journalctl --facility mail --quiet | grep -vc statistics:"));
     await sh(lab, "node-01", "postsuper -d ALL");
     // The node counts as idle a minute after its last client, whose connection the kernel lists for another minute.
     await sleep(125_000);
