@@ -1,4 +1,5 @@
 /** The command line of the measurements, as data. */
+import type { Family } from "../lab/serviceNetwork";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { suites, type Suite } from "../lab";
@@ -44,6 +45,9 @@ export interface BenchOptions {
   sides: readonly TwoNodeSide[];
   /** With this, our side has the times that model/timing.ts derives, in place of those of the guide. */
   toleratedPauseMs: number | undefined;
+  /** The family of the floating address in the part "two-nodes", and whether keepalived has short times there. */
+  family: Family;
+  isKeepalivedFast: boolean;
   /** How many primitives, in groups of five. */
   sizes: number[];
   /** How many clusters at once. */
@@ -89,6 +93,8 @@ results.svg and the tables of docs/reference/measurements.md.
                      ${twoNodeFaults.join("\n                     ")}
   --side NAME      for "two-nodes", with --out: only ours, or only keepalived (both)
   --pause MS       for "two-nodes", with --out: derive our times from this tolerated pause (those of the guide)
+  --ipv6           for "two-nodes", with --out: the floating address is an IPv6 address
+  --fast-keepalived  for "two-nodes", with --out: keepalived has advert_int 0.1, and checks each second
   --sizes LIST     numbers of addresses, in groups of five (10,100,300). The previews take the largest. Above 100,
                    "scale" creates them once, and with Pulumi alone
   --clusters N     for "clusters" (10)
@@ -110,6 +116,8 @@ export function parseArguments(words: readonly string[]): BenchOptions {
       rows: { type: "string" },
       side: { type: "string" },
       pause: { type: "string" },
+      ipv6: { type: "boolean" },
+      "fast-keepalived": { type: "boolean" },
       sizes: { type: "string", default: "10,100,300" },
       clusters: { type: "string", default: "10" },
       writers: { type: "string", default: "200" },
@@ -125,8 +133,9 @@ export function parseArguments(words: readonly string[]): BenchOptions {
     if (!(parts as readonly string[]).includes(name)) throw new Error(`"${name}" is none of ${parts.join(", ")}.`);
   const sides = twoNodeSides.filter((name) => name === (values.side ?? name));
   if (sides.length === 0) throw new Error(`--side takes ${twoNodeSides.join(" or ")}, not "${values.side}".`);
-  if ((values.rows ?? values.side ?? values.pause) !== undefined && values.out === undefined)
-    throw new Error("--rows, --side and --pause need --out, because the stored results come from a whole run.");
+  const variation = (["rows", "side", "pause", "ipv6", "fast-keepalived"] as const).find((name) => name in values);
+  if (variation && values.out === undefined)
+    throw new Error(`--${variation} needs --out, because the stored results come from a whole run with the defaults.`);
   return {
     help: values.help,
     report: values.report,
@@ -136,6 +145,8 @@ export function parseArguments(words: readonly string[]): BenchOptions {
     only: only.length > 0 ? (only as Part[]) : [...parts],
     faults: values.rows === undefined ? twoNodeFaults : faultsNamedBy(values.rows.split(",")),
     sides,
+    family: values.ipv6 ? 6 : 4,
+    isKeepalivedFast: values["fast-keepalived"] ?? false,
     toleratedPauseMs: values.pause === undefined ? undefined : count("--pause", values.pause),
     sizes: values.sizes.split(",").map((size) => count("--sizes", size)),
     clusters: count("--clusters", values.clusters),

@@ -10,7 +10,7 @@ import { runInterleaved, type Figures } from "../measure";
 import { BenchProject } from "../project";
 import { contenderBenchmark, type Contender, type TakeoverPart } from "./contender";
 import { ourContender } from "./ours";
-import { defaultTiming, installKeepalived, keepalivedContender } from "./vrrp";
+import { defaultTiming, fastTiming, installKeepalived, keepalivedContender } from "./vrrp";
 
 /** Returns what could not be measured, and why. */
 export async function measureKeepalived(
@@ -42,7 +42,7 @@ export async function measureKeepalived(
     const lab = await addServiceNetwork(machines);
     await installKeepalived(lab);
     await measure(lab, await keepalivedContender(lab, "keepalived", defaultTiming));
-    await measure(lab, await keepalivedContender(lab, "fast keepalived", { advertSeconds: 0.1, checkSeconds: 1 }));
+    await measure(lab, await keepalivedContender(lab, "fast keepalived", fastTiming));
   });
   return failures;
 }

@@ -8,13 +8,14 @@ import { serviceInterface } from "../../lab/serviceNetwork";
 import type { ContenderName } from "../keepalivedFigures";
 import type { Contender } from "./contender";
 
-interface Timing {
+export interface Timing {
   readonly advertSeconds: number;
   /** The interval and the timeout of the check. */
   readonly checkSeconds: number;
 }
 
 export const defaultTiming: Timing = { advertSeconds: 1, checkSeconds: 2 };
+export const fastTiming: Timing = { advertSeconds: 0.1, checkSeconds: 1 };
 
 const checkScript = "/usr/local/sbin/smtp-greets";
 /** The check and keepalived create these files, so that the bench can wait for them. */
@@ -55,7 +56,7 @@ vrrp_instance smtp {
 
 /** Ends so many seconds after the next VRRP packet, which has the IP protocol 112. */
 const afterAdvert = `import socket, sys, time
-socket.socket(socket.AF_INET, socket.SOCK_RAW, 112).recv(100)
+socket.socket(socket.AF_INET6 if ":" in sys.argv[2] else socket.AF_INET, socket.SOCK_RAW, 112).recv(100)
 time.sleep(float(sys.argv[1]))`;
 
 const writeFile = (path: string, text: string): string => `cat >${path} <<'END'\n${text}\nEND\n`;
@@ -97,7 +98,8 @@ export async function keepalivedContender(lab: Lab, name: ContenderName, timing:
     powerCuts: [{ measure: "power cut", run: async (cut) => cut(await restore()) }],
     handOver: () => "systemctl stop keepalived",
     awaitCheck: (phase) => `rm -f ${checkedFile}; ${awaitFile(checkedFile)}; sleep ${phase * checkSeconds}`,
-    awaitHeartbeat: (phase) => onNode(lab, others[0]!, "python3", "-c", afterAdvert, String(phase * advertSeconds)),
+    awaitHeartbeat: (phase) =>
+      onNode(lab, others[0]!, "python3", "-c", afterAdvert, String(phase * advertSeconds), lab.floatingAddress),
     // The takeover is the only reaction, and the client sees it.
     awaitTakeover: () => Promise.resolve(),
     // The next restore starts keepalived anew.

@@ -9,7 +9,7 @@ import { waitOnline, type Lab } from "../../lab";
 import { viewFrom } from "../../lab/health";
 import type { Contender } from "../keepalived/contender";
 import { pacemakerContender } from "../keepalived/ours";
-import { defaultTiming, installKeepalived, keepalivedContender } from "../keepalived/vrrp";
+import { installKeepalived, keepalivedContender, type Timing } from "../keepalived/vrrp";
 import type { TwoNodeSide } from "../twoNodesFigures";
 
 export interface Side extends Omit<Contender, "name"> {
@@ -64,10 +64,10 @@ export function ourSide(lab: Lab): Side {
 const dropVrrp = `nft 'add table inet vrrp; add chain inet vrrp in { type filter hook input priority 0; }; add rule inet vrrp in ip protocol 112 drop'`;
 
 /** Installs and starts keepalived. */
-export async function keepalivedSide(lab: Lab): Promise<Side> {
+export async function keepalivedSide(lab: Lab, timing: Timing): Promise<Side> {
   await installKeepalived(lab);
   await onEveryNode(lab, "systemctl enable --quiet keepalived");
-  const contender = await keepalivedContender(lab, "keepalived", defaultTiming);
+  const contender = await keepalivedContender(lab, "keepalived", timing);
   await contender.restore();
   return {
     ...contender,

@@ -1,5 +1,6 @@
 /** The cold program on the service network, with an IPv6 address too, and what it looks like when all is well. */
 import assert from "node:assert/strict";
+import { isIPv6 } from "node:net";
 import type { Lab } from "../../lab";
 import {
   families,
@@ -34,7 +35,7 @@ new pacemaker.SmtpStack("smtp", {
 });`;
 
 /** Returns the nodes whose kernels have the floating address. */
-export async function holders(lab: Lab, family: Family = 4): Promise<string[]> {
+export async function holders(lab: Lab, family: Family = isIPv6(lab.floatingAddress) ? 6 : 4): Promise<string[]> {
   const addresses = await Promise.all(lab.nodes.map(({ name }) => addressesOfHost(lab, name)));
   return lab.nodes.filter((_, index) => addresses[index]!.includes(floatingCidr(family))).map(({ name }) => name);
 }

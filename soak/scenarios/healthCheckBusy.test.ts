@@ -18,6 +18,7 @@ import { holders } from "../../harness/network/stack";
 import { addressNode, checkLog, everywhere, program, results, sh, waitForResults } from "../../harness/postfix/stack";
 import { deployRelay } from "../../harness/withoutQuorum/stack";
 import type { Lab } from "../../lab";
+import { defaultToleratedPauseMs } from "../../provider/src/model/timing";
 
 const seconds = Number(process.env.PACEMAKER_WATCH_SECONDS ?? 60);
 const processLimit = 5;
@@ -124,15 +125,23 @@ if (selected.includes("fast"))
 
 if (selected.includes("two-nodes"))
   test("two nodes without quorum tolerate busy processors and mail", async (t) => {
-    const { lab } = await deployRelay(t, 2);
+    const { lab } = await deployRelay(t, 2, {
+      timing: { toleratedPauseMs: defaultToleratedPauseMs, nodes: 2, links: 1 },
+    });
     const relay = await startRelay(lab);
     t.after(() => relay.stop());
     const node = await addressNode(lab);
     const rings = await ringIds(lab);
+    const daemon = "$(systemctl show --value --property MainPID pulumi-pacemaker-smtp_agents)";
+    const memory = async () => (await sh(lab, node, `ps -o pid=,rss= -p ${daemon}`)).trim().split(/ +/).map(Number);
+    const [pid, before] = await memory();
     // After a lost token, the passive node tries its gate, which keeps the address from it.
     const load = await underLoad(lab, { recipient }, () => watch(t, lab, node, ["smtp_gate"]));
     t.diagnostic(describeLoad(load));
     t.diagnostic(`corosync has ${isDeepStrictEqual(await ringIds(lab), rings) ? "kept" : "changed"} its membership`);
+    const [laterPid, after] = await memory();
+    t.diagnostic(`the daemon had ${before} kB before, and ${after} kB after`);
+    assert.deepEqual([laterPid, after! < 1.05 * before!], [pid, true]);
     assert.deepEqual(await holders(lab), [node]);
     assert.deepEqual(load.errors, []);
   });

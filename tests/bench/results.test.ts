@@ -158,8 +158,8 @@ describe("the part two-nodes", () => {
   test("measures some rows or one side, but not into the stored results", () => {
     const { faults, sides } = parseArguments(["--rows", "hangs,idle", "--side", "ours", "--out", "trial"]);
     assert.deepEqual([faults, sides], [["idle", "Postfix hangs"], ["ours"]]);
-    assert.throws(() => parseArguments(["--side", "ours"]), /need --out/);
-    assert.throws(() => parseArguments(["--rows", "idle"]), /need --out/);
+    assert.throws(() => parseArguments(["--side", "ours"]), /needs --out/);
+    assert.throws(() => parseArguments(["--rows", "idle"]), /needs --out/);
     assert.throws(() => parseArguments(["--side", "both", "--out", "trial"]), /takes ours or keepalived/);
     assert.throws(() => parseArguments(["--rows", "flood", "--out", "trial"]), /"flood" is in none of/);
   });

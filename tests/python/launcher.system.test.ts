@@ -263,7 +263,9 @@ async function installGate(t: TestContext, cib = recordedCib("trixie/takeover"))
     const pulse = join(dirname(write("state/smtp_agents/smtp_check.works", "")), "pulse");
     execFileSync("mkfifo", [pulse]);
     const pipe = openSync(pulse, "r+");
-    const child = spawn("sh", ["-c", `read -r _; ${script}`], { stdio: [pipe, "ignore", "ignore"] });
+    const child = spawn("sh", ["-c", `read -r line; [ "$line" = "?" ] || exit; ${script}`], {
+      stdio: [pipe, "ignore", "ignore"],
+    });
     t.after(() => {
       child.kill();
       closeSync(pipe);

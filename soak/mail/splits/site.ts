@@ -12,6 +12,7 @@ import { nodePaths } from "../../../lab/paths";
 import { families, serviceFloatingAddress } from "../../../lab/serviceNetwork";
 import { startSelectiveRelay } from "../../../harness/mail/selectiveRelay";
 import type { Relay } from "../../../harness/mail/relay";
+import { defaultToleratedPauseMs } from "../../../provider/src/model/timing";
 import type { Revisions } from "./judge";
 import type { System } from "./plan";
 
@@ -26,8 +27,9 @@ const revisionProperty = "pe-warn-series-max";
 const propertyOffset = 5000;
 
 /** Each revision differs from the others in main.cf and in the CIB. */
-export const optionsOf = (revision: number): RelayOptions => ({
+export const optionsOf = (revision: number, lab: Lab): RelayOptions => ({
   hasIpv6: true,
+  timing: { toleratedPauseMs: defaultToleratedPauseMs, nodes: lab.nodes.length, links: 1 },
   main: { smtpd_banner: `$myhostname ESMTP revision ${revision}` },
   // The nodes see the load of the whole host, at which Pacemaker would run one action at a time.
   properties: { [revisionProperty]: propertyOffset + revision, "load-threshold": "10000%", "node-action-limit": 10 },
@@ -40,7 +42,7 @@ export async function setUpSite(t: TestContext, options: LabOptions & { name: st
   const relay = startSelectiveRelay(machines);
   t.after(() => relay.stop());
   await relay.apply({});
-  return { ...(await deployRelayOn(t, machines, optionsOf(0))), relay };
+  return { ...(await deployRelayOn(t, machines, optionsOf(0, machines))), relay };
 }
 
 export const namesOf = (lab: Lab): string[] => lab.nodes.map(({ name }) => name);

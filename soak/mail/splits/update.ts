@@ -13,7 +13,7 @@ export interface Update {
 }
 
 export async function runUpdate({ lab, project }: Site, revision: number, say: Log): Promise<Update> {
-  project.writeProgram(relayProgram(optionsOf(revision)));
+  project.writeProgram(relayProgram(optionsOf(revision, lab)));
   const outcome = await project.up([], { timeoutSeconds: 600 });
   const reached = namesOf(lab).filter((node) => postfixRevision(lab, node) === revision);
   const error = outcome.diagnostics.find(({ severity }) => severity === "error")?.message.split("\n")[0];

@@ -49,7 +49,7 @@ store_settings() {
   printf '%s\n' "$text" 1<>"$settings"
 }
 
-# Takes the line. Opened for reading too, the pipe never makes this wait for the daemon.
+# Takes a line that daemon/main.py knows. Opened for reading too, the pipe never makes this wait for the daemon.
 send_pulse() { [ -p "$pulse" ] && echo "$1" 1<>"$pulse"; }
 
 # Pacemaker does not wait for the start. Without dependencies, a shutdown leaves the daemon to the stop of the check.
@@ -195,7 +195,7 @@ await_gatekeeper() {
   resource=${OCF_RESKEY_check-}
   request=$state/$resource.gate-request
   [ -e "$state/$resource.started" ] && true >"$request" || return
-  send_pulse ''
+  send_pulse '?'
   IFS=. read -r now _ </proc/uptime
   end=$((now + 10))
   while [ -e "$request" ] && [ "$now" -lt "$end" ]; do
@@ -211,7 +211,7 @@ await_gatekeeper() {
 case $task/$action in
 gate/start)
   mark_started
-  ! lacks_node || await_gatekeeper
+  if lacks_node; then await_gatekeeper; else send_pulse '!'; fi
   exit 0
   ;;
 gate/monitor)

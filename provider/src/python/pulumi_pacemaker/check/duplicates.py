@@ -1,7 +1,8 @@
 """Suspends IPv6's duplicate address detection for one start of an address.
 
 IPaddr2 fails if another machine answers for the address, also one that takes no mail, and that failure would ban the
-node. Its option nodad would avoid that, but a change of an option restarts the address.
+node. It also waits a second or two for the detection. Its option nodad would avoid both, but a change of an
+option restarts the address.
 """
 
 import signal

@@ -94,6 +94,11 @@ class Gatekeeper:
             await self.alarm.wait()
             self.alarm.set(self.step())
 
+    def expect_address(self) -> None:
+        """Pacemaker stops the address on the other node first, so clients need not wait for a search for duplicates."""
+        if not self.sights.is_held():
+            duplicates.suspend_detection(self.sights.ipv6_interfaces())
+
     def follow_tables(self, tables: Tables) -> None:
         self.sights.update(self.orders.scope, tables)
         self.alarm.set()

@@ -65,8 +65,10 @@ class RunningCheck:
         if self.orders and not self.is_testing and self.monitor.answered and self.stepper.seen == self.stepper.mark:
             self.give_orders(now)
 
-    def wake_gate(self) -> None:
-        if self.gatekeeper:
+    def wake_gate(self, is_open: bool) -> None:
+        if self.gatekeeper and is_open:
+            self.gatekeeper.expect_address()
+        elif self.gatekeeper:
             self.gatekeeper.alarm.set()
 
     def is_monitored(self, now: float) -> bool:

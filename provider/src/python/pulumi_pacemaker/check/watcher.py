@@ -34,8 +34,10 @@ class Watcher:
         stepper.followers.append(self.follow_step)
 
     def next_round(self) -> None:
+        earlier = self.sensor.heard()
         self.sensor.next_round()
-        self.renew_report()
+        if self.sensor.heard() != earlier:
+            self.renew_report()
 
     def follow_tables(self, tables: Tables) -> None:
         self.sensor.tables = tables

@@ -18,6 +18,8 @@ from pulumi_pacemaker.daemon.agents import Agent, read_variables, remove
 WATCHDOG_SECONDS = 2
 # With this exit code, systemd starts the daemon anew.
 RESTART = 75
+# The lines of the start of the gate: it waits for a decision, or it needs none, because the cluster is whole.
+GATE_ASKS, GATE_IS_OPEN = "?", "!"
 # Some builds of Python lack this flag of open(2).
 O_PATH = 0o10000000
 
@@ -66,12 +68,11 @@ class Daemon:
             self.end(RESTART)
 
     def read_pulses(self) -> None:
-        """The start of the gate writes an empty line."""
-        for resource in set(os.read(self.pipe, 65536).decode().splitlines()):
-            if resource:
-                self.pulse(resource)
+        for line in set(os.read(self.pipe, 65536).decode().splitlines()):
+            if line not in (GATE_ASKS, GATE_IS_OPEN):
+                self.pulse(line)
             elif self.check:
-                self.check.wake_gate()
+                self.check.wake_gate(is_open=line == GATE_IS_OPEN)
 
     def pulse(self, resource: str) -> None:
         file, now = self.home / f"{resource}.settings", time.monotonic()
@@ -85,7 +86,7 @@ class Daemon:
             agent = self.agents[resource] = Agent(file, variables)
         agent.variables, agent.pulsed_at = variables, now
         if agent.task != "check":
-            agent.errand.repeat(agent.run_task)
+            agent.monitor(now)
         elif self.check:
             self.check.pulse(now)
         else:

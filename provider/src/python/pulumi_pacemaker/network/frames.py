@@ -79,8 +79,9 @@ class Port:
         macs, self.macs = self.macs, {}
         for host in hosts:
             own = {one: bits for one, bits in self.link.addresses.items() if one not in floating}
-            near = [one for one, bits in own.items() if covers(f"{one}/{bits}", host)]
-            senders = near + [one for one in own if family_of(one) == family_of(host)]
+            senders = [one for one in own if family_of(one) == family_of(host)]
+            if len(senders) > 1:
+                senders.sort(key=lambda one: not covers(f"{one}/{own[one]}", host))
             if family_of(host) == 4:
                 self.send_arp([*senders, "0.0.0.0"][0], host, macs.get(host, BROADCAST))
             elif senders:

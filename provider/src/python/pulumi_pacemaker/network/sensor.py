@@ -124,6 +124,13 @@ class Sensor:
                 # A switch may take half a minute to forward frames on a link that has come back.
                 hearing.has_heard = False
 
+    def heard(self) -> object:
+        """All that a round can change in the report."""
+        return [
+            (one.silence, dict(one.misses), one.has_heard, one.heard_gateways, one.witnesses, bool(one.asked))
+            for one in self.hearings.values()
+        ]
+
     def report(self) -> Report:
         return {address: self.with_frames(one) for address, one in self.attachments.items()}
 

@@ -40,4 +40,6 @@ def take_mark() -> Mark:
         with contextlib.suppress(OSError, KeyError):
             if os.lstat(os.path.dirname(header)).st_uid == pwd.getpwnam("hacluster").pw_uid:
                 headers.append(header)
-    return {header: pointer for header, pointer in sample(headers).items() if pointer}
+    mark = {header: pointer for header, pointer in sample(headers).items() if pointer}
+    # Where the controller has a channel of its own, that is enough.
+    return {header: pointer for header, pointer in mark.items() if "cib_shm" in header} or mark
