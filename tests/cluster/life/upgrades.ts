@@ -447,7 +447,7 @@ async function upgradeRelay(t: TestContext, recording: Recording) {
 }
 
 /** The formats that `.ci/run` upgrades. `otherFormats.test.ts` has the rest. */
-export const standardFormats = ["format-2", "format-3", "format-6", "format-8", "format-10"];
+export const standardFormats = ["format-2", "format-10"];
 
 export function upgradeFrom(t: TestContext, recording: Recording) {
   const { program, configurationBefore } = recording;
