@@ -33,22 +33,25 @@ class Hearing:
         # The rounds in a row without any answer, and those without an answer of each host.
         self.silence = 0
         self.misses: Dict[str, int] = {}
-        self.has_heard = False
+        self.has_heard = self.is_waiting = False
         self.heard_gateways: Set[str] = set()
         self.witnesses: List[str] = []
         # The number of this interface's last round among all rounds, and the same for the last request to each host.
         self.turn = 0
         self.turns: Dict[str, int] = {}
 
-    def next_round(self, gateways: Set[str], peers: List[Attachment], floating: List[str], room: int) -> None:
-        """Asks at most `room` hosts. One that answers comes first, and the others take turns."""
-        link = self.port.link
+    def end_round(self, gateways: Set[str]) -> None:
+        self.is_waiting = False
         self.answering = self.port.answers()
         self.silence = 0 if self.answering or not self.asked else self.silence + 1
         self.misses.update({one: self.misses.get(one, 0) + 1 for one in self.asked})
         self.misses.update(dict.fromkeys(self.answering, 0))
         self.has_heard |= bool(self.answering)
         self.heard_gateways = (self.heard_gateways | self.answering) & gateways
+
+    def begin_round(self, gateways: Set[str], peers: List[Attachment], floating: List[str], room: int) -> None:
+        """Asks at most `room` hosts. One that answers comes first, and the others take turns."""
+        link, self.is_waiting = self.port.link, True
         nodes = {one.own for one in peers if one.own and one.fault not in NO_LINK}
         known = gateways | nodes | {one for peer in peers for one in peer.gateways}
         if self.answering & known or not known:
@@ -111,15 +114,16 @@ class Sensor:
     def next_round(self) -> None:
         """An interface for which the allowance has no room misses the round, and comes first in the next one."""
         for name, hearing in sorted(self.hearings.items(), key=lambda one: one[1].turn):
-            room = self.allowance.room() - self.allowance.reserved
-            if room < 1:
-                return
-            self.turn = hearing.turn = self.turn + 1
             here = {address: one for address, one in self.attachments.items() if one.interface == name}
             gateways = {gateway for one in here.values() for gateway in one.gateways}
-            peers = [one for address in here for one in self.peers_at(address)]
-            hearing.next_round(gateways, peers, self.scope.floating, room)
-            self.allowance.spend(len(hearing.asked))
+            if hearing.is_waiting:
+                hearing.end_round(gateways)
+            room = self.allowance.room() - self.allowance.reserved
+            if room > 0:
+                self.turn = hearing.turn = self.turn + 1
+                peers = [one for address in here for one in self.peers_at(address)]
+                hearing.begin_round(gateways, peers, self.scope.floating, room)
+                self.allowance.spend(len(hearing.asked))
             if any(one.fault in NO_LINK for one in here.values()):
                 # A switch may take half a minute to forward frames on a link that has come back.
                 hearing.has_heard = False
