@@ -76,6 +76,13 @@ def test_an_idle_node_tests_seldom():
     assert moments_of_tests(200) == [*range(0, 60, 4), 96, 136, 176]
 
 
+def test_a_connection_to_another_server_causes_one_test():
+    def connect_each_minute(pace, now):
+        pace.connected_at = now - now % 60
+
+    assert moments_of_tests(250, connect_each_minute)[-7:] == [60, 100, 120, 160, 180, 220, 240]
+
+
 def test_a_change_of_the_cluster_brings_back_the_interval_but_leaves_time_for_a_move():
     moments = moments_of_tests(125, lambda pace, now: pace.note_change(now) if now == 110 else None)
     assert moments[-5:] == [96, 112, 116, 120, 124]

@@ -60,7 +60,8 @@ class Monitor:
             self.pace.note_change(now)
         is_running = self.stepper.facts.role is Role.RUNNING
         since = self.suspicion.since(self.attempts.master() if is_running else 0, now)
-        self.suspected_since, self.pace.connected_at = since if is_running else None, self.suspicion.connected_at
+        self.suspected_since = since if is_running else None
+        self.pace.client_at, self.pace.connected_at = self.suspicion.client_at, self.suspicion.connected_at
         return self.pace.is_due(self.question() != self.answered, self.suspected_since, now)
 
     async def run(self) -> None:
