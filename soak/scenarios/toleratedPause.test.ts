@@ -31,7 +31,7 @@ async function movesAddress(lab: Lab, pauseMs: number): Promise<boolean> {
 
 for (const toleratedPauseMs of [defaultToleratedPauseMs, shortestToleratedPauseMs])
   test(`the times for a pause of ${toleratedPauseMs} ms`, async (t) => {
-    const { lab } = await deployRelay(t, 2, { timing: { toleratedPauseMs, nodes: 2, links: 1 } });
+    const { lab } = await deployRelay(t, 2, { hasIpv6: true, timing: { toleratedPauseMs, nodes: 2, links: 1 } });
     for (let pauseMs = toleratedPauseMs; pauseMs <= 3 * toleratedPauseMs; pauseMs += stepMs) {
       for (let count = 1; count <= tries; count += 1)
         if (await movesAddress(lab, pauseMs)) {
