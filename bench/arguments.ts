@@ -1,8 +1,8 @@
 /** The command line of the measurements, as data. */
-import type { Family } from "../lab/serviceNetwork";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { suites, type Suite } from "../lab";
+import type { Family } from "../lab/serviceNetwork";
 import { twoNodeFaults, twoNodeSides, type TwoNodeFault, type TwoNodeSide } from "./twoNodesFigures";
 
 export const parts = [

@@ -263,7 +263,7 @@ async function installGate(t: TestContext, cib = recordedCib("trixie/takeover"))
     const pulse = join(dirname(write("state/smtp_agents/smtp_check.works", "")), "pulse");
     execFileSync("mkfifo", [pulse]);
     const pipe = openSync(pulse, "r+");
-    const child = spawn("sh", ["-c", `read -r line; [ "$line" = "?" ] || exit; ${script}`], {
+    const child = spawn("sh", ["-c", `read -r line; [ "$line" = "gate asks" ] || exit; ${script}`], {
       stdio: [pipe, "ignore", "ignore"],
     });
     t.after(() => {

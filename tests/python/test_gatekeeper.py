@@ -101,6 +101,7 @@ class World:
                 self.orders = ORDERS._replace(at=self.now, serves=self.serves, published=self.published)
             announcer = Announcer(allowance.Allowance())
             keeper = keeper or gatekeeper.Gatekeeper("check", SETTINGS, self.orders, self.wire.tables(), announcer)
+            self.keeper = keeper
             keeper.follow(self.orders)
             keeper.follow_tables(self.wire.tables())
             self.wait(min(max(0, keeper.step() - self.now), TICK_SECONDS) + 1e-6)
@@ -316,6 +317,17 @@ def test_the_last_node_keeps_the_address_although_a_proxy_replies_to_its_announc
         yield 1
         assert world.published != "served"
     assert (world.published, world.announcements()) == ("taken", pytest.approx(28, abs=2))
+
+
+@story
+def test_a_move_in_a_whole_cluster_suspends_the_duplicate_address_detection_only_on_the_next_holder(world):
+    yield 1
+    world.keeper.expect_address()
+    assert world.duplicates.suspend_detection.call_count == 1
+    world.wire.hold(ADDRESS)
+    yield 1
+    world.keeper.expect_address()
+    assert world.duplicates.suspend_detection.call_count == 1
 
 
 NEIGHBOURS = [f"198.51.100.{host}" for host in range(101, 109)]

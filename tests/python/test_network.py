@@ -102,6 +102,12 @@ class SensorTest(unittest.TestCase):
         self.assertLessEqual(max(sum(rounds[first : first + 4]) for first in range(20)), 9)
         self.assertEqual((fault, self.sensor.hearings["eth1"].silence), ("", 0))
 
+    def test_a_round_is_counted_although_the_next_one_has_no_room(self):
+        self.alive.clear()
+        self.assertEqual(self.fault([SUBNET, DEFAULT], ROUTED_PEER, 3), "")
+        self.sensor.allowance.reserved = 9
+        self.assertEqual(self.fault([SUBNET, DEFAULT], ROUTED_PEER, 1), "silent")
+
     def test_silence_proves_nothing_without_a_host_to_ask(self) -> None:
         self.alive.clear()
         self.assertEqual(self.fault([SUBNET], FLAT_PEER._replace(fault="no-carrier")), "")

@@ -195,7 +195,7 @@ await_gatekeeper() {
   resource=${OCF_RESKEY_check-}
   request=$state/$resource.gate-request
   [ -e "$state/$resource.started" ] && true >"$request" || return
-  send_pulse '?'
+  send_pulse 'gate asks'
   IFS=. read -r now _ </proc/uptime
   end=$((now + 10))
   while [ -e "$request" ] && [ "$now" -lt "$end" ]; do
@@ -211,7 +211,7 @@ await_gatekeeper() {
 case $task/$action in
 gate/start)
   mark_started
-  if lacks_node; then await_gatekeeper; else send_pulse '!'; fi
+  if lacks_node; then await_gatekeeper; else send_pulse 'gate is open'; fi
   exit 0
   ;;
 gate/monitor)

@@ -95,7 +95,7 @@ class Gatekeeper:
             self.alarm.set(self.step())
 
     def expect_address(self) -> None:
-        """Pacemaker stops the address on the other node first, so clients need not wait for a search for duplicates."""
+        """Pacemaker stops the address on the other node first, so IPv6 needs no duplicate address detection."""
         if not self.sights.is_held():
             duplicates.suspend_detection(self.sights.ipv6_interfaces())
 

@@ -10,7 +10,7 @@ from typing import Dict, Optional
 
 from pulumi_pacemaker.base.children import Children, Errand, Failure, Overdue
 from pulumi_pacemaker.base.log import log_lines
-from pulumi_pacemaker.daemon.news import News
+from pulumi_pacemaker.daemon.triggers import Triggers
 from pulumi_pacemaker.pacemaker import changes
 from pulumi_pacemaker.tasks import drain, grace, noreset
 
@@ -47,7 +47,7 @@ class Agent:
         self.errand = Errand(Children(), int(variables["AGENT_SECONDS"]), lambda: self.report(self.errand.result()))
         self.last_error = ""
         # The task "drain" waits for mail to become due, which is no event.
-        self.news = News() if self.task in ("noreset", "grace") else None
+        self.triggers = Triggers() if self.task in ("noreset", "grace") else None
 
     def is_monitored(self, now: float) -> bool:
         return now < self.pulsed_at + int(self.variables["OCF_RESKEY_CRM_meta_interval"]) / 1000 + IDLE_SECONDS
@@ -56,13 +56,13 @@ class Agent:
         """An agent that has just started, or whose last work has failed, always works."""
         is_sound = self.file.with_suffix(".works").exists()
         mark = self.errand.children.notes.get("mark", {}) if is_sound else {}
-        if not self.errand.is_running and (self.news is None or self.news.is_due(mark, now)):
+        if not self.errand.is_running and (self.triggers is None or self.triggers.is_due(mark, now)):
             self.errand.repeat(self.run_task)
 
     def run_task(self) -> None:
         """This runs in a child. The stop of the agent takes the same lock before it removes the file."""
         os.environ.update(self.variables)
-        self.errand.children.notes["mark"] = changes.take_mark() if self.news else {}
+        self.errand.children.notes["mark"] = changes.take_mark() if self.triggers else {}
         try:
             file = self.file.open()
         except FileNotFoundError:

@@ -19,7 +19,7 @@ WATCHDOG_SECONDS = 2
 # With this exit code, systemd starts the daemon anew.
 RESTART = 75
 # The lines of the start of the gate: it waits for a decision, or it needs none, because the cluster is whole.
-GATE_ASKS, GATE_IS_OPEN = "?", "!"
+GATE_ASKS, GATE_IS_OPEN = "gate asks", "gate is open"
 # Some builds of Python lack this flag of open(2).
 O_PATH = 0o10000000
 

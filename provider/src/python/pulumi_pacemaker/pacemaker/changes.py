@@ -41,5 +41,5 @@ def take_mark() -> Mark:
             if os.lstat(os.path.dirname(header)).st_uid == pwd.getpwnam("hacluster").pw_uid:
                 headers.append(header)
     mark = {header: pointer for header, pointer in sample(headers).items() if pointer}
-    # Where the controller has a channel of its own, that is enough.
+    # Each buffer gets every change. Only the controller uses "cib_shm", so that one is enough where it exists.
     return {header: pointer for header, pointer in mark.items() if "cib_shm" in header} or mark

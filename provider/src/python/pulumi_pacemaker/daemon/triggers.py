@@ -1,4 +1,4 @@
-"""Tells whether the monitor of the task "noreset" or "grace" could find anything new."""
+"""Lets the monitors of the tasks "noreset" and "grace" work only after a change of the CIB or of nftables."""
 
 import contextlib
 import math
@@ -14,7 +14,7 @@ LOOKS = 2
 LONGEST_PAUSE_SECONDS = 120
 
 
-class News:
+class Triggers:
     def __init__(self) -> None:
         self.looks, self.looked_at = LOOKS, -math.inf
         self.firewall = None
