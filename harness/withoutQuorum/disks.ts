@@ -29,12 +29,7 @@ export async function addDisk(lab: Lab, node: string): Promise<void> {
   await onNode(lab, node, "sh", "-ec", `systemctl stop 'postfix*' pacemaker; ${move}`);
 }
 
-/** Runs the work while the file system is frozen, as for a backup. */
-export async function whileFrozen<Result>(lab: Lab, node: string, work: () => Promise<Result>): Promise<Result> {
-  await onNode(lab, node, "fsfreeze", "--freeze", mountPoint);
-  try {
-    return await work();
-  } finally {
-    await onNode(lab, node, "fsfreeze", "--unfreeze", mountPoint);
-  }
+/** Freezes or thaws the file system, as a backup does. */
+export async function setDiskFrozen(lab: Lab, node: string, isFrozen: boolean): Promise<void> {
+  await onNode(lab, node, "fsfreeze", isFrozen ? "--freeze" : "--unfreeze", mountPoint);
 }

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { startNode, stopNode, type Lab } from "../../lab";
 import { onNode } from "../cluster";
 import { setProxyArp } from "../network/faults";
+import { setDiskFrozen } from "./disks";
 import { dropHeartbeats, forgetTables, networks, setPorts, type Network, type PortState } from "./links";
 import { daemonsOf, setFrozen, signalDaemons, type Daemon, type Service } from "./processes";
 
@@ -18,6 +19,8 @@ export type Fault =
   | { readonly kind: "proxy" }
   /** The file system /run has no free space. */
   | { readonly kind: "full"; readonly node: string }
+  /** The file system of `addDisk` is frozen. */
+  | { readonly kind: "disk"; readonly node: string }
   /** Its end switches the node on, and does not wait for the boot. */
   | { readonly kind: "power"; readonly node: string }
   /** No process runs. With `isSilent` the kernel does not answer either, as in a paused virtual machine. */
@@ -145,6 +148,7 @@ export class Faults {
     } else if (fault.kind === "freeze") setFrozen(lab, fault.node, true);
     else if (fault.kind === "flap") this.flapping.set(fault, this.flap(fault));
     else if (fault.kind === "proxy") await setProxyArp(lab, true);
+    else if (fault.kind === "disk") await setDiskFrozen(lab, fault.node, true);
     else if (fault.kind === "full") await onNode(lab, fault.node, "sh", "-ec", fillRun);
     else if (fault.kind === "stall" || fault.kind === "kill") {
       const daemons = daemonsOf(lab, fault.node, fault.service).filter(({ name }) => name === (fault.daemon ?? name));
@@ -161,6 +165,7 @@ export class Faults {
     if (fault.kind === "power") await startNode(lab, fault.node);
     else if (fault.kind === "freeze") setFrozen(lab, fault.node, false);
     else if (fault.kind === "proxy") await setProxyArp(lab, false);
+    else if (fault.kind === "disk") await setDiskFrozen(lab, fault.node, false);
     else if (fault.kind === "full") await onNode(lab, fault.node, "sh", "-ec", emptyRun);
     else if (fault.kind === "stall") signalDaemons(daemons, "SIGCONT");
     else if (fault.kind === "deadPacemaker")

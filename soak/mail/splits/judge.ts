@@ -26,10 +26,10 @@ function stopsCluster(fault: Fault): boolean {
   return fault.kind === "deadPacemaker" || (fault.kind === "kill" && fault.service === "corosync");
 }
 
-/** Postfix waits for a log that hangs. */
+/** Postfix waits for a log or a disk that hangs. */
 function stopsPostfix(fault: Fault): boolean {
   if (fault.kind === "stall" && fault.service === "systemd-journal") return true;
-  return fault.kind === "freeze" || ("service" in fault && fault.service === "postfix");
+  return fault.kind === "freeze" || fault.kind === "disk" || ("service" in fault && fault.service === "postfix");
 }
 
 /**

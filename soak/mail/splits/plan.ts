@@ -9,6 +9,8 @@ export interface System {
   readonly nodes: readonly string[];
   /** The names of the daemons that run. */
   readonly daemons: Readonly<Record<Service, readonly string[]>>;
+  /** Whether the nodes have disks that can hang. These would be lost in a power cut, so they are drawn in its place. */
+  readonly hasDisks?: boolean;
 }
 
 export type Action =
@@ -62,6 +64,8 @@ const drawHeartbeats = (random: Random, { nodes }: System): Fault => ({
   ),
 });
 
+const lossOf = ({ hasDisks }: System, node: string): Fault => ({ kind: hasDisks ? "disk" : "power", node });
+
 function drawFaults(random: Random, system: System): Fault[] {
   const node = random.chance(0.3) ? system.nodes[0]! : random.pick(system.nodes);
   const keepsCarrier = random.chance(0.5);
@@ -69,7 +73,7 @@ function drawFaults(random: Random, system: System): Fault[] {
     [3, () => [drawHeartbeats(random, system)]],
     [1, () => [{ kind: "switch", keepsCarrier }]],
     [2, () => [{ kind: "link", node, network: random.pick(networks), keepsCarrier }]],
-    [4, () => random.pick(subsets(system.nodes)).map((one) => ({ kind: "power", node: one }))],
+    [4, () => random.pick(subsets(system.nodes)).map((one) => lossOf(system, one))],
     [1, () => [{ kind: "freeze", node, isSilent: random.chance(0.5) }]],
     [5, () => [drawSignal(random, system, node, random.pick(services))]],
     [1, () => [{ kind: "deadPacemaker", node }]],
@@ -93,7 +97,7 @@ function drawFailureInSplit(random: Random, system: System): RoundEvent[] {
   const failures: Fault[] = [
     drawSignal(random, system, node, "postfix"),
     { kind: "link", node, network: "service", keepsCarrier: random.chance(0.5) },
-    { kind: "power", node },
+    lossOf(system, node),
   ];
   return [[random.pick(splits)], [random.pick(failures)]];
 }
@@ -166,6 +170,8 @@ export function describeFault(fault: Fault): string {
       return "a router that answers for every address";
     case "full":
       return `a full /run on ${fault.node}`;
+    case "disk":
+      return `a hung disk on ${fault.node}`;
     case "power":
       return `no power on ${fault.node}`;
     case "freeze":

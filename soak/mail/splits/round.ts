@@ -66,7 +66,7 @@ export class Round {
     const [holder] = await this.holders();
     if (holder === undefined) throw new Error("No node has the addresses at the start of the round.");
     this.say(`${holder} has the addresses`);
-    for (const step of drawRound(random, readSystem(this.site.lab, holder))) await this.take(step);
+    for (const step of drawRound(random, readSystem(this.site, holder))) await this.take(step);
   }
 
   private async take({ action, seconds, awaitsMail }: Step): Promise<void> {

@@ -26,9 +26,10 @@ export async function splitRounds(machines: Machines, { seed, from, rounds }: So
   say(`splits: ${title}`);
   try {
     for (let number = from; number < from + rounds; number += 1) {
-      if (!site || !verdicts.at(-1)?.isWell) {
+      const hasDisks = Math.ceil(number / 5) % 3 === 0;
+      if (site?.hasDisks !== hasDisks || !verdicts.at(-1)?.isWell) {
         await cleanup.run();
-        site = await setUpSite(cleanup.context, machines, say);
+        site = await setUpSite(cleanup.context, machines, hasDisks, say);
       }
       verdicts.push(await runRound(site, seed, number, say));
     }

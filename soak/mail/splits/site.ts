@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { onNode, type Project } from "../../../harness/cluster";
 import { holders } from "../../../harness/network/stack";
+import { addDisk } from "../../../harness/withoutQuorum/disks";
 import { daemonsOf, services } from "../../../harness/withoutQuorum/processes";
 import { deployRelayOn, type RelayOptions } from "../../../harness/withoutQuorum/stack";
 import { execOnNode, labDown, labUp, type Lab, type LabOptions, type Log } from "../../../lab";
@@ -20,6 +21,7 @@ export interface Site {
   readonly lab: Lab;
   readonly project: Project;
   readonly relay: Relay;
+  readonly hasDisks: boolean;
 }
 
 /** A property whose value affects no resource. */
@@ -36,13 +38,19 @@ export const optionsOf = (revision: number, lab: Lab): RelayOptions => ({
 });
 
 /** Deploys revision 0 on new machines. */
-export async function setUpSite(t: TestContext, options: LabOptions & { name: string }, say: Log): Promise<Site> {
+export async function setUpSite(
+  t: TestContext,
+  options: LabOptions & { name: string },
+  hasDisks: boolean,
+  say: Log,
+): Promise<Site> {
   await labDown(options.name);
   const machines = await labUp({ ...options, stage: "installed" }, say);
+  for (const { name } of hasDisks ? machines.nodes : []) await addDisk(machines, name);
   const relay = startSelectiveRelay(machines);
   t.after(() => relay.stop());
   await relay.apply({});
-  return { ...(await deployRelayOn(t, machines, optionsOf(0, machines))), relay };
+  return { ...(await deployRelayOn(t, machines, optionsOf(0, machines))), relay, hasDisks };
 }
 
 export const namesOf = (lab: Lab): string[] => lab.nodes.map(({ name }) => name);
@@ -53,7 +61,7 @@ export async function readHolders(lab: Lab): Promise<Record<string, string[]>> {
   return Object.fromEntries(await Promise.all(entries));
 }
 
-export function readSystem(lab: Lab, holder: string): System {
+export function readSystem({ lab, hasDisks }: Site, holder: string): System {
   const daemons = services.map((service) => [
     service,
     [...new Set(daemonsOf(lab, holder, service).map(({ name }) => name))],
@@ -61,6 +69,7 @@ export function readSystem(lab: Lab, holder: string): System {
   return {
     nodes: [holder, ...namesOf(lab).filter((name) => name !== holder)],
     daemons: Object.fromEntries(daemons) as System["daemons"],
+    hasDisks,
   };
 }
 

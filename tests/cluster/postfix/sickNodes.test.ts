@@ -6,7 +6,7 @@ import { banner, eventually, freshMachines, oneSuite } from "../../../harness/cl
 import { Operations } from "../../../harness/life/operations";
 import { assertWhole, holders, macOf, routersEntry } from "../../../harness/network/stack";
 import { everywhere, otherNodes, sh, waitForResults } from "../../../harness/postfix/stack";
-import { addDisk, whileFrozen } from "../../../harness/withoutQuorum/disks";
+import { addDisk } from "../../../harness/withoutQuorum/disks";
 import { Faults } from "../../../harness/withoutQuorum/faults";
 import { deployRelayOn } from "../../../harness/withoutQuorum/stack";
 import { waitOnline } from "../../../lab";
@@ -62,7 +62,7 @@ test("sick nodes", async (t) => {
 
   await scenario("a freeze of 4 s moves nothing", async (holder, _, clients) => {
     const operations = await Operations.watch(lab);
-    await whileFrozen(lab, holder, () => sleep(4000));
+    await faults.during([{ kind: "disk", node: holder }], () => sleep(4000));
     const since = Date.now();
     await eventually("mail", () => clients.areServedSince(since) || undefined);
     await awaitWhole();
@@ -70,7 +70,7 @@ test("sick nodes", async (t) => {
   });
 
   await scenario("mail is taken while the holder's disk stays frozen", (holder, other, clients) =>
-    whileFrozen(lab, holder, () => awaitMailAt(other, clients)),
+    faults.during([{ kind: "disk", node: holder }], () => awaitMailAt(other, clients)),
   );
 
   await scenario(
