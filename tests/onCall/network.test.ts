@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { explainResources, requestedPrimitives } from "../../provider/src/commands/explain/answer";
 import { judge } from "../../provider/src/commands/explain/check";
-import { diagnoseNetwork } from "../../provider/src/diagnosis/network";
+import { diagnoseFailedConnection, diagnoseNetwork } from "../../provider/src/diagnosis/network";
 import type { NetworkFault, Survey } from "../../provider/src/postfix/network";
 import { nightOn } from "./situations";
 
@@ -79,4 +79,12 @@ test("a node that could not be tested is not OK", async () => {
     await check({ "node-01": { error: "no ip" } }),
     "runs WARNING the network of node-01 could not be tested: no ip",
   );
+});
+
+test("a failed connection is blamed on the firewall only if the node's own test has passed", () => {
+  const place = { service: "mail_service", addressId: "mail_ip", address: ip, node: "node-02", from: "node-02" };
+  const textFor = (intake: object) =>
+    diagnoseFailedConnection({ ...place, port: 25, reason: "timed out", ...intake } as never).text;
+  assert.match(textFor({ outcome: "answered" }), /\(timed out\)\. Look at the firewall of node-02/);
+  assert.match(textFor({ outcome: "silent" }), /\(timed out\)\. The test on node-02 has not passed either$/);
 });

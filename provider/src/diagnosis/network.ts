@@ -197,12 +197,17 @@ function diagnoseClaimants({ id, ip }: SurveyedAddress, surveys: NetworkView["su
   });
 }
 
-export function diagnoseFailedConnection({ addressId, address, port, node, reason }: FailedConnection): Diagnostic {
+/** The way to the node is only to blame if Postfix has answered the node's own test. */
+export function diagnoseFailedConnection(failed: FailedConnection): Diagnostic {
+  const { addressId, address, port, node, reason } = failed;
+  const advice = ["answered", "declined"].includes(failed.outcome)
+    ? `Look at the firewall of ${node}, and at the routing to it`
+    : `The test on ${failed.from} has not passed either`;
   return {
     code: "network-outage",
     subject: addressId,
     nodes: [node],
     details: [port],
-    text: `this machine cannot connect to ${address}, port ${port} (${reason}). Look at the firewall of ${node}, and at the routing to it`,
+    text: `this machine cannot connect to ${address}, port ${port} (${reason}). ${advice}`,
   };
 }
