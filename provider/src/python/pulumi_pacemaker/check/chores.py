@@ -2,7 +2,7 @@
 
 import syslog
 from functools import partial
-from typing import Callable, List
+from typing import Callable, List, Optional
 
 from pulumi_pacemaker.base.children import Errand
 from pulumi_pacemaker.base.log import log_exception
@@ -13,7 +13,7 @@ from pulumi_pacemaker.check.step import Stepper
 from pulumi_pacemaker.decision.evidence import State
 from pulumi_pacemaker.decision.hops import refused_routes
 from pulumi_pacemaker.decision.situation import situation_of
-from pulumi_pacemaker.pacemaker import cluster
+from pulumi_pacemaker.pacemaker import cluster, features
 from pulumi_pacemaker.postfix.instance import folder_of
 
 # A long queue and slow next hops take their time.
@@ -33,8 +33,10 @@ class Chores:
         self.stepper = stepper
         self.check, self.settings, self.node, self.cache = stepper.check, stepper.settings, stepper.node, stepper.cache
         self.notes = Notes(stepper.children.notes)
-        names = ("the settings", "the deliveries", "the next hops", "the alerts")
+        names = ("the settings", "the deliveries", "the next hops", "the alerts", "the feature set")
         self.errands = {name: Errand(stepper.children, CHORE_SECONDS) for name in names}
+        # The lowest feature set at the last time when the cluster was whole.
+        self.feature_set: Optional[str] = None
 
     def repeat(self, name: str, work: Callable[[], object], pause: float = 0) -> None:
         self.errands[name].repeat(partial(logged, name, work), pause)
@@ -43,6 +45,9 @@ class Chores:
         """Each chore has one child at most. `has_changed` tells of a recent change of the cluster or the links."""
         status, facts, is_wanted = self.stepper.status, self.stepper.facts, self.settings.tests_intake
         self.repeat("the settings", self.review_settings, 0 if has_changed else SETTINGS_SECONDS)
+        self.feature_set = features.lowest_feature_set(status) or self.feature_set
+        if self.settings.has_gate and self.feature_set and features.exceeds(status, self.feature_set):
+            self.repeat("the feature set", partial(features.lower_to, self.feature_set), 1)
         if is_wanted and self.stepper.decision.memory.evidence.state is State.PASSED:
             arguments = status, self.settings.service, self.node, self.notes, self.settings.timeout, self.cache
             self.repeat("the deliveries", partial(unblock.review_deliveries, *arguments), unblock.REVIEW_SECONDS)
