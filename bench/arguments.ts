@@ -92,7 +92,7 @@ results.svg and the tables of docs/reference/measurements.md.
   --rows LIST      for "two-nodes", with --out: only the faults whose names contain one of these texts (all)
                      ${twoNodeFaults.join("\n                     ")}
   --side NAME      for "two-nodes", with --out: only ours, or only keepalived (both)
-  --pause MS       for "two-nodes", with --out: derive our times from this tolerated pause (those of the guide)
+  --pause MS       for "two-nodes", with --out: derive our times from this tolerated pause (the default of a MailRelay)
   --ipv6           for "two-nodes", with --out: the floating address is an IPv6 address
   --fast-keepalived  for "two-nodes", with --out: keepalived has advert_int 0.1, and checks each second
   --sizes LIST     numbers of addresses, in groups of five (10,100,300). The previews take the largest. Above 100,

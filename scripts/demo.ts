@@ -1,4 +1,5 @@
 // Shows that it works, on a real cluster on this machine: npm run demo [-- --down | pulumi ARGS...]
+import { startRelay, type Relay } from "../harness/mail/relay";
 import { cacheRoot, ensurePulumi } from "../harness/pulumiCli";
 import { parseDemo, usage, UsageError } from "./demo/arguments";
 import { showOnNode } from "./demo/cluster";
@@ -13,6 +14,7 @@ import {
   labDown,
   labObstacles,
   ObstaclesError,
+  prepareLabs,
   type Lab,
   type Stage,
   type Suite,
@@ -32,6 +34,7 @@ async function tour(wanted: Suite | undefined, stage: Stage): Promise<void> {
   const figures: [string, string][] = [];
   let act = "";
   let standsOn: string;
+  let smarthost: Relay | undefined;
   const begin = (title: string): void => {
     act = title;
     heading(title);
@@ -54,11 +57,14 @@ async function tour(wanted: Suite | undefined, stage: Stage): Promise<void> {
     signal.throwIfAborted();
 
     begin("pulumi up");
+    // Postfix's smtp-sink comes from the base of a cluster node, which bare machines do not need.
+    await prepareLabs([lab.suite], log);
+    smarthost = await startRelay(lab);
     const stack = stackOn(lab, cli.bin);
     const known = stackExists(lab);
     await configure(stack, signal);
     say(
-      `The program: ${stack.project}/index.ts. Its configuration, with the connection to the nodes:\n` +
+      `The program: ${stack.project}/index.ts. Its configuration, with the login to the nodes:\n` +
         `${stack.configFile}\n`,
     );
     if (known) await endStandby(lab, signal);
@@ -71,7 +77,7 @@ async function tour(wanted: Suite | undefined, stage: Stage): Promise<void> {
     await look(lab, signal);
 
     begin("A planned move under load");
-    const { accepted, refused, broken, longestWaitSeconds } = await plannedMove(lab, signal);
+    const { accepted, refused, broken, longestWaitSeconds } = await plannedMove(lab, smarthost, signal);
     figures.push(
       ["errors that clients saw in the move", String(refused + broken)],
       ["longest wait for a greeting", seconds2(longestWaitSeconds * 1000)],
@@ -90,6 +96,8 @@ async function tour(wanted: Suite | undefined, stage: Stage): Promise<void> {
           `Go on from here:                 npm run demo\n${cleanUp}`,
       );
     throw new Reported(error);
+  } finally {
+    await smarthost?.stop();
   }
   summary(figures, standsOn);
 }
@@ -122,8 +130,7 @@ function summary(figures: readonly [string, string][], node: string): void {
       `Cut a node's power:        npm run lab -- exec ${node} --name ${labName} -- poweroff -ff`,
       `  bring it back:           npm run lab -- start ${node} --name ${labName}`,
       `Ask Pulumi:                npm run demo -- pulumi stack output`,
-      `Move the address:          npm run demo -- pulumi config set ip 192.0.2.26`,
-      `  see what that would do:  npm run demo -- pulumi preview --diff`,
+      `Edit index.ts, and then:   npm run demo -- pulumi preview --diff`,
       `Undo it, in order:         npm run demo -- pulumi destroy --yes`,
       `Remove the cluster:        npm run demo -- --down`,
     ].join("\n"),

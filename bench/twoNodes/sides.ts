@@ -1,12 +1,13 @@
 /** The two contenders of the part "two-nodes", with what a bad day needs to know about them. */
-import { withoutQuorum } from "../../examples/from-scratch/withoutQuorum";
 import { designatedController, eventually, onEveryNode } from "../../harness/cluster";
 import { awaitIdle } from "../../harness/intake/stack";
 import { holders } from "../../harness/network/stack";
 import { addressLeaves, everywhere, sh, waitForResults } from "../../harness/postfix/stack";
 import { Faults } from "../../harness/withoutQuorum/faults";
+import { defaultTiming } from "../../harness/withoutQuorum/stack";
 import { waitOnline, type Lab } from "../../lab";
 import { viewFrom } from "../../lab/health";
+import { timingOf } from "../../provider/src/model/timing";
 import type { Contender } from "../keepalived/contender";
 import { pacemakerContender } from "../keepalived/ours";
 import { installKeepalived, keepalivedContender, type Timing } from "../keepalived/vrrp";
@@ -30,7 +31,7 @@ const awaitOneHolder = (lab: Lab): Promise<true> =>
 
 /** The lab must run the guide's program. */
 export function ourSide(lab: Lab): Side {
-  const contender = pacemakerContender(lab, "hot", parseInt(withoutQuorum.stack.healthCheck.interval, 10));
+  const contender = pacemakerContender(lab, "hot", parseInt(timingOf(defaultTiming(2)).healthCheck.interval, 10));
   const names = lab.nodes.map(({ name }) => name);
   const restoreHolder = async (isDc: boolean): Promise<string> => {
     const holder = await contender.restore();

@@ -1,5 +1,5 @@
 name: from-scratch
-description: From machines with only an operating system to Postfix behind a floating address
+description: From machines with only an operating system to Postfix behind a floating address, with fencing
 runtime: nodejs
 config:
   ip:
@@ -9,10 +9,6 @@ config:
     type: integer
     description: The length of its network prefix, in bits
     default: 24
-  waitForQuorum:
-    type: boolean
-    description: False runs the relay without quorum and fencing, in hot standby and with short timeouts
-    default: true
   withoutFencing:
     type: boolean
     description: Run without fencing. Only for a trial, because a lost node may go on serving

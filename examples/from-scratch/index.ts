@@ -1,13 +1,17 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as pacemaker from "pulumi-pacemaker";
 import { fastTakeover } from "./fastTakeover";
-import { declareDevices } from "./fencing";
-import { readProtection } from "./protection";
-import { withoutQuorum } from "./withoutQuorum";
+import { declareDevices, type Fencing } from "./fencing";
 
 const config = new pulumi.Config();
-const { kind, device, watchdog } = readProtection(config);
-const fast = kind === "gate" ? withoutQuorum : config.getBoolean("fastTakeover") ? fastTakeover : undefined;
+const withoutFencing = config.getBoolean("withoutFencing") ?? false;
+const device = withoutFencing ? undefined : config.getObject<Fencing>("fencing");
+const givenWatchdog = config.getObject<boolean | pacemaker.WatchdogArgs>("watchdog");
+const watchdog = givenWatchdog === true ? {} : givenWatchdog || undefined;
+if (!withoutFencing && !device && !watchdog)
+  throw new pulumi.RunError('Set "watchdog" to true, describe a device in "fencing", or both. See README.md.');
+
+const fast = config.getBoolean("fastTakeover") ? fastTakeover : undefined;
 const packages = config.getObject<string[]>("packages") ?? [];
 const main = config.getObject<Record<string, string>>("postfix");
 const tls = config.getSecretObject<{ key: string; cert: string }>("tls");
@@ -24,7 +28,7 @@ const cluster = new pacemaker.Cluster("mail", {
 const { connection } = cluster;
 
 const fencing = device ? declareDevices(cluster, device, Boolean(watchdog)) : [];
-if (kind === "none")
+if (withoutFencing)
   fencing.push(new pacemaker.ClusterProperties("no-fencing", { connection, properties: { "stonith-enabled": false } }));
 
 const smtp = new pacemaker.SmtpStack(
@@ -35,7 +39,7 @@ const smtp = new pacemaker.SmtpStack(
     cidrNetmask: config.requireNumber("cidrNetmask"),
     standby: config.get<"cold" | "hot">("standby"),
     gracePeriod: "10s",
-    ...(kind !== "gate" && { waitForFencing: kind === "none" || (config.getBoolean("waitForFencing") ?? false) }),
+    waitForFencing: withoutFencing || (config.getBoolean("waitForFencing") ?? false),
     postfix: main || tls ? { main, tls } : undefined,
     ...fast?.stack,
   },

@@ -12,7 +12,7 @@ export class MigrationPage {
     private readonly oldServer: string,
   ) {
     const folder = join(project.env.HOME!, ".ssh");
-    mkdirSync(folder);
+    mkdirSync(folder, { recursive: true });
     cpSync(project.lab.privateKeyPath, join(folder, "id_ed25519"));
     cpSync(project.lab.knownHostsPath, join(folder, "known_hosts"));
   }

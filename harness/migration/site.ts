@@ -1,16 +1,20 @@
 /** The machines of a user who follows the page on migration: an old relay, its clients, its next hop and a project. */
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { inNamespace, prepareLabs, type Lab, type Suite } from "../../lab";
 import { run } from "../../lab/command";
 import { clientAddress } from "../../lab/plan";
-import { eventually, freshMachines, succeeded } from "../cluster";
+import { eventually, freshMachines } from "../cluster";
 import { startProber } from "../cluster/outage";
 import { installPackage, offerPackages } from "../cluster/packages";
 import { underLoad, type LoadSummary } from "../delivery/load";
-import { exampleProject } from "../examples/life";
 import { missingAfter } from "../mail/relay";
+import { relayProject } from "../mailRelay/example";
+import { REPO } from "../places";
 import { handIn, sh } from "../postfix/stack";
+import { programOf } from "../production/guide";
 import { deferredRecipient, startNextHop, type NextHop } from "./nextHop";
 import { aliasRecipient, configureFullRelay } from "./oldRelay";
 import { MigrationPage } from "./page";
@@ -46,19 +50,8 @@ export async function startSite(t: TestContext, { suite, stage, oldServer }: Sit
   } else await Promise.all(lab.nodes.map(({ name }) => installPackage(lab, name, packages, ":")));
   const nextHop = await startNextHop(t, lab);
   await configureFullRelay(lab, oldServer);
-  const project = await exampleProject(t, lab, {
-    folder: "from-scratch",
-    config: {
-      ip: lab.floatingAddress,
-      cidrNetmask: "24",
-      waitForQuorum: "false",
-      // The guide has set one package.
-      "packages[0]": "sudo",
-    },
-  });
-  if (!nodes.includes(oldServer))
-    for (const path of ["hosts[2]", `hostKeys["${addressOf(lab, oldServer)}"]`])
-      succeeded(await project.pulumi(["config", "rm", "--path", `pacemaker:connection.${path}`]));
+  const project = await relayProject(t, lab, join(REPO, "examples/mail-relay"));
+  writeFileSync(join(project.dir, "index.ts"), programOf("docs/getting-started/migration.md", "Write the program"));
   const page = new MigrationPage(project, addressOf(lab, oldServer));
   return { lab, page, nextHop, deferred: await deferMail(lab, oldServer) };
 }

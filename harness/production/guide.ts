@@ -4,12 +4,13 @@ import { cpSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSy
 import { dirname, join } from "node:path";
 import { bmcLogin, ipmiPackages } from "../fencing/bmcs";
 import { offerPackages } from "../cluster/packages";
-import { relayHost } from "../mail/relay";
 import { ensurePulumi } from "../pulumiCli";
 import { execOnNode, type Lab } from "../../lab";
 import { nodePaths } from "../../lab/paths";
 import { REPO } from "../places";
 import { run, tarball } from "../install";
+
+const guidePage = "docs/getting-started/production.md";
 
 /** The nodes of the set-up with fencing. */
 export const nodes = ["node-01", "node-02", "node-03"];
@@ -21,7 +22,6 @@ export const monitoringHost = "node-05";
 /** What a reader replaces or answers. */
 const replacements: [string | RegExp, string][] = [
   ["PATH/TO", ".."],
-  ["[relay.example.org]:25", relayHost],
   ["fencing.options.password", `$& ${bmcLogin.password}`],
   // The simulator does not tell ipmitool its cipher suites.
   ["fencing.options.lanplus true", "$&; pulumi config set --path fencing.options.cipher 3"],
@@ -48,6 +48,12 @@ export function sectionsOf(page: string): { heading: string; texts: string[] }[]
     .map((section) => ({ heading: section.split("\n")[0]!, texts: section.match(/(^ {4}.*\n)+/gm) ?? [] }));
 }
 
+/** Returns the first program below a heading. */
+export function programOf(page: string, heading: string): string {
+  const [, section = ""] = readFileSync(join(REPO, page), "utf8").split(`# ${heading}\n`);
+  return /```typescript\n(.*?)```/s.exec(section)![1]!;
+}
+
 /** The guide's section "Monthly updates" links to these commands. */
 function nodeUpdate(): string[] {
   const section = sectionsOf("docs/operating/routine.md").find(({ heading }) => heading === "Update or reboot a node");
@@ -59,7 +65,7 @@ export type SetUp = "two plain machines" | "fencing";
 
 export class Guide {
   /** The blocks of commands that have not run yet. */
-  readonly blocks = sectionsOf("docs/getting-started/production.md").flatMap(({ heading, texts }) =>
+  readonly blocks = sectionsOf(guidePage).flatMap(({ heading, texts }) =>
     (heading === "Monthly updates" ? [...nodeUpdate(), ...texts] : texts).map((text) => ({ heading, text })),
   );
 
@@ -68,7 +74,7 @@ export class Guide {
 
   constructor(
     private readonly lab: Lab,
-    private readonly setUp: SetUp = "fencing",
+    readonly setUp: SetUp = "fencing",
   ) {
     this.nodes = setUp === "fencing" ? nodes : pair;
   }
@@ -89,8 +95,13 @@ export class Guide {
   configuration(): string {
     const configure = this.section("Configure the stack").join("");
     if (this.setUp !== "fencing") return configure;
-    const fencing = [...this.section("With fencing"), this.section("Add BMCs")[0]].join("");
-    return configure.replace("pulumi config set waitForQuorum false\n", () => fencing);
+    const [unpack, keys] = this.section("With fencing");
+    return [unpack, configure, keys, this.section("Add BMCs")[0]].join("");
+  }
+
+  /** Saves the program that the page shows below this heading. */
+  writeProgram(heading: string): void {
+    writeFileSync(pathOn(this.lab, adminHost, "root/mail/index.ts"), programOf(guidePage, heading));
   }
 
   /** Runs the next block with the variables that the earlier ones have exported on that host. */
@@ -106,6 +117,7 @@ export class Guide {
   async makeProject(): Promise<void> {
     const script = `export CC=false CXX=false npm_config_audit=false npm_config_prefer_offline=true\n`;
     await run(pathOn(this.lab, adminHost, "root/mail"), "sh", "-ec", script + this.take("Make the project"));
+    this.writeProgram("Make the project");
   }
 
   /** Follows the section "Trust the host keys" for the third machine too, which a test may add. */

@@ -1,9 +1,8 @@
-/** A relay without quorum and fencing, with the values of examples/from-scratch, on the lab's service network. */
+/** A relay without quorum and fencing, with the times of a MailRelay, on the lab's service network. */
 import type { TestContext } from "node:test";
-import { withoutQuorum } from "../../examples/from-scratch/withoutQuorum";
 import type { Lab, Suite } from "../../lab";
 import { addServiceNetwork, serviceFloatingAddress } from "../../lab/serviceNetwork";
-import { timingOf, type TimingInputs } from "../../provider/src/model/timing";
+import { defaultToleratedPauseMs, timingOf, type TimingInputs } from "../../provider/src/model/timing";
 import { freshMachines, makeProject, oneSuite, succeeded, type Project } from "../cluster";
 import { deliveryInputs } from "../delivery/stack";
 import { everywhere, waitForResults } from "../postfix/stack";
@@ -13,13 +12,19 @@ export interface RelayOptions {
   readonly hasIpv6?: boolean;
   /** Further parameters of main.cf. */
   readonly main?: object;
-  /** Inputs of the stack, which replace those of the example. */
+  /** Inputs of the stack, which replace the usual ones. */
   readonly inputs?: object;
   /** Further cluster properties. */
   readonly properties?: object;
-  /** Derives the times from these, in place of those of the example. */
+  /** What the times are derived from. Default: the default pause, one link, and the number of machines or else two. */
   readonly timing?: TimingInputs;
 }
+
+export const defaultTiming = (nodes: number): TimingInputs => ({
+  toleratedPauseMs: defaultToleratedPauseMs,
+  nodes,
+  links: 1,
+});
 
 const secondAddress = `
 const ip6 = new pacemaker.FloatingIp(
@@ -30,11 +35,9 @@ const ip6 = new pacemaker.FloatingIp(
 
 /** The program for machines of the stage "installed". */
 export function relayProgram({ hasIpv6 = false, main, inputs, properties, timing }: RelayOptions = {}): string {
-  const derived = timing && timingOf(timing);
-  const values = derived
-    ? { ...derived, stack: { ...withoutQuorum.stack, healthCheck: derived.healthCheck } }
-    : withoutQuorum;
-  const stack = { ...deliveryInputs("hot", main), ...values.stack, strandedMail: "leave", ...inputs };
+  const values = timingOf(timing ?? defaultTiming(2));
+  const own = { waitForQuorum: false, healthCheck: values.healthCheck, strandedMail: "leave" };
+  const stack = { ...deliveryInputs("hot", main), ...own, ...inputs };
   const members = hasIpv6 ? 'members: [{ id: ip6.resourceId, place: "before" }], ' : "";
   return `
 const cluster = new pacemaker.Cluster("mail", { connection, ...${JSON.stringify(values.cluster)} });
@@ -58,7 +61,9 @@ export interface DeployedRelay {
 /** Gives machines of the stage "installed" the service network, and deploys the program. */
 export async function deployRelayOn(t: TestContext, machines: Lab, options: RelayOptions = {}): Promise<DeployedRelay> {
   const lab = await addServiceNetwork(machines);
-  const project = await makeProject(t, lab, { program: relayProgram(options) });
+  const project = await makeProject(t, lab, {
+    program: relayProgram({ timing: defaultTiming(lab.nodes.length), ...options }),
+  });
   succeeded(await project.up([], { timeoutSeconds: 900 }));
   await waitForResults(lab, everywhere(lab, "passed"));
   return { lab, project };

@@ -1,3 +1,13 @@
+export { MailRelay } from "./sdk/components/mailRelay";
+export type {
+  DkimDomainArgs,
+  DnsRecord,
+  InboundDomainArgs,
+  MailRelayArgs,
+  RelayConnectionArgs,
+  SmarthostArgs,
+  SubmissionArgs,
+} from "./sdk/components/relayArgs";
 export { SmtpStack } from "./sdk/components/smtpStack";
 export type {
   HealthCheckArgs,

@@ -13,8 +13,7 @@ export const usage = `Usage: npm run demo [-- WHAT]
   (nothing)            bring up two machines, run the README's program on them, and show that it works
   --suite ${suites.join("|")}
                        the nodes' Debian: ${suites[0]}, or what is up already, unless told
-  --from-scratch       start from machines without the cluster packages, and run examples/from-scratch. It may be
-                       combined with --suite
+  --from-scratch       start from machines without the cluster packages. It may be combined with --suite
   --down               remove its cluster and its stack
   pulumi ARGS...       the Pulumi CLI on the demo's stack: preview, up, refresh, destroy, stack, config, ...`;
 

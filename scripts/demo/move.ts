@@ -2,19 +2,20 @@
 import { execOnNode, type Lab } from "../../lab";
 import { waitUntil } from "../../lab/wait";
 import { clientCount, describeLoad, underLoad, type LoadSummary } from "../../harness/delivery/load";
+import { missingAfter, relayHost, type Relay } from "../../harness/mail/relay";
 import { nodeOf, readStatus, showOnNode } from "./cluster";
 import { say } from "./screen";
 import { activeNode, addressId } from "./tour";
 
-/** Postfix delivers this mail into a mailbox of the node that has accepted it. */
-const recipient = "root@localhost";
+/** The relay hands this mail to its smarthost. */
+const recipient = "somebody@example.net";
 
 /**
  * Sends the active node into standby and back while clients send mail.
  *
  * @throws Error if a client has seen an error, or a message is not delivered.
  */
-export async function plannedMove(lab: Lab, signal: AbortSignal): Promise<LoadSummary> {
+export async function plannedMove(lab: Lab, smarthost: Relay, signal: AbortSignal): Promise<LoadSummary> {
   const from = await activeNode(lab, signal);
   say(`${clientCount} clients send mail to ${lab.floatingAddress}. Each session lasts 2 s.\n`);
   const summary = await underLoad(lab, { recipient }, async (load) => {
@@ -39,8 +40,9 @@ export async function plannedMove(lab: Lab, signal: AbortSignal): Promise<LoadSu
   if ((await activeNode(lab, signal)) === from) say(`The stack went back to ${from}: no resource-stickiness is set.`);
   say(`${describeLoad(summary)}.`);
   if (summary.errors.length > 0) throw new Error(`a client saw ${summary.errors.join(" and ")}`);
-  await awaitDelivery(lab, summary.accepted, signal);
-  say(`All ${summary.accepted.length} messages are in a mailbox.`);
+  const missing = await missingAfter(smarthost, summary.accepted, 120_000);
+  if (missing.length > 0) throw new Error(`${missing.length} messages have not reached the smarthost`);
+  say(`All ${summary.accepted.length} messages have reached the smarthost at ${relayHost}.`);
   return summary;
 }
 
@@ -49,14 +51,4 @@ async function settled(lab: Lab, signal: AbortSignal): Promise<void> {
   const argv = ["crm_resource", "--wait", "--timeout=100"];
   const result = await execOnNode(lab, lab.nodes[0]!.name, argv, { timeoutMs: 120_000, signal });
   if (result.code !== 0) throw new Error(`waited for the cluster to come to rest, in vain: ${result.stderr.trim()}`);
-}
-
-function awaitDelivery(lab: Lab, messageIds: readonly string[], signal: AbortSignal): Promise<void> {
-  const argv = ["/bin/sh", "-c", "grep -h '^Message-ID:' /var/mail/*"];
-  const look = async (): Promise<string | undefined> => {
-    const found = await Promise.all(lab.nodes.map(({ name }) => execOnNode(lab, name, argv, { signal })));
-    const missing = messageIds.filter((id) => !found.some(({ stdout }) => stdout.includes(id)));
-    return missing.length > 0 ? `${missing.length} are in no mailbox` : undefined;
-  };
-  return waitUntil("the delivery of the messages", look, { timeoutMs: 120_000, intervalMs: 500, signal });
 }

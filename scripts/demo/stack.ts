@@ -1,6 +1,6 @@
 /**
- * The stack of the root program, or of examples/from-scratch, on the demo's lab. State, configuration and Pulumi's home lie in the lab's own folder, so that
- * they end when the cluster does that they describe, and the checkout stays clean.
+ * The stack of the root program on the demo's lab. State, configuration and Pulumi's home lie in the lab's own folder, so
+ * that they end when the cluster does that they describe, and the checkout stays clean.
  */
 
 import { copyFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
@@ -31,7 +31,7 @@ export function stackOn(lab: Lab, bin: string): Stack {
   return {
     lab,
     bin,
-    project: lab.stage === "bare" ? join(REPO, "examples/from-scratch") : REPO,
+    project: REPO,
     dir,
     configFile: configFileOf(lab),
     env: { ...Object.fromEntries(own), ...offlineEnv(dir), PATH: pathWith(bin) },
@@ -99,12 +99,8 @@ export async function configure(stack: Stack, signal: AbortSignal): Promise<void
   if (!stackExists(lab)) await pulumi(["stack", "init", stackName], dir);
   await pulumi(["stack", "select", stackName], project);
   const plain = [
-    `ip=${lab.floatingAddress}`,
-    `cidrNetmask=${lab.cidrNetmask}`,
     `pacemaker:connection.user=${lab.user}`,
-    ...lab.hosts.map((host, index) => `pacemaker:connection.hosts[${index}]=${host}`),
     ...lab.hosts.map((host) => `pacemaker:connection.hostKeys["${host}"]=${lab.hostKeys[host]!}`),
-    ...(lab.stage === "bare" ? ["waitForQuorum=false"] : []),
   ];
   const stackOption = ["--stack", stackName];
   await pulumi(["config", "set-all", ...stackOption, "--path", ...plain.flatMap((pair) => ["--plaintext", pair])], dir);

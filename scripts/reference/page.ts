@@ -3,7 +3,7 @@ import type { Declared, Field, Kind, NamedType } from "./declared";
 
 /** The classes by what they are for, in the order in which a reader meets them. */
 const topics: Readonly<Record<string, readonly string[]>> = {
-  "A whole service": ["SmtpStack"],
+  "A whole service": ["MailRelay", "SmtpStack"],
   "The cluster itself": ["Cluster"],
   "What runs on the cluster": ["FloatingIp", "SystemdResource", "Primitive", "ResourceGroup", "Clone"],
   "Where and when it runs": ["LocationConstraint", "ColocationConstraint", "OrderConstraint", "TicketConstraint"],
@@ -142,7 +142,7 @@ export function referencePage({ kinds, types }: Declared): string {
     "# Reference",
     "Every resource of the package, with its inputs and outputs. An editor shows the same text.",
     contents.join("\n"),
-    "An input takes a plain value or a Pulumi `Output`, unless its description says otherwise. It can be left out unless it is marked as required. Except in an `SmtpStack`, every input is an output too.",
+    "An input takes a plain value or a Pulumi `Output`, unless its description says otherwise. It can be left out unless it is marked as required. Except in a `MailRelay` and an `SmtpStack`, every input is an output too.",
     "The package exports the type of a resource's inputs under its name followed by `Args`, such as `SmtpStackArgs`. `ResourceDefaults` and `OperationDefaults` share `DefaultsArgs`. `Connection` is `ConnectionArgs` with plain values, and `OptionsOf<AGENT>` is the type of an agent's `options`.",
     ...Object.entries(topics).flatMap(([topic, names]) => [
       `## ${topic}`,

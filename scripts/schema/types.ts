@@ -51,6 +51,8 @@ const eventual = ["Promise", "OutputInstance"];
 
 /** The inputs that decide which children a component has. They must be known when it is constructed. */
 const plainInputs = [
+  "MailRelayRequires",
+  "MailRelayIdPrefix",
   "SmtpStackRequires",
   "RequiredServiceUnit",
   "SmtpStackPrefers",

@@ -27,5 +27,5 @@ onLab(suite, "a program in the checkout", (lab) => {
 
 test(`pulumi preview runs at the top of the checkout, for two machines without a cluster (${suite})`, async (t) => {
   const { steps, output } = await previewIn(t, await freshMachines(t, suite, "installed", 2), ".");
-  for (const step of ["create mail", "create smtp_ip"]) assert.ok(steps.includes(step), output);
+  for (const step of ["create mail", "create mail-smtp_ip"]) assert.ok(steps.includes(step), output);
 });

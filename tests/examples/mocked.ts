@@ -45,8 +45,15 @@ export interface Example {
 /**
  * Runs an example's program with Pulumi's mocks, each resource checked by the real provider. The mocks are the process's:
  * one example a test file.
+ *
+ * @param replacesHosts for a program that names its own hosts: its resources get those of `connection`
  */
-export async function runExample(folder: string, project: string, config: Record<string, string>): Promise<Example> {
+export async function runExample(
+  folder: string,
+  project: string,
+  config: Record<string, string>,
+  { replacesHosts = false } = {},
+): Promise<Example> {
   const registered = new Map<string, Registered>();
   const created: string[] = [];
   const register = async (
@@ -60,7 +67,7 @@ export async function runExample(folder: string, project: string, config: Record
       registered.set(name, { type, inputs, after });
       return { id: `${name}-id`, state: inputs };
     }
-    const checked = await handler.check({}, inputs);
+    const checked = await handler.check({}, replacesHosts ? { ...inputs, connection } : inputs);
     assert.deepEqual(checked.failures, [], `the inputs of ${name}`);
     registered.set(name, { type, inputs: checked.inputs, after });
     await sleep(20); // what does not wait for this one is registered meanwhile
@@ -84,7 +91,10 @@ export async function runExample(folder: string, project: string, config: Record
       project,
       "test",
     );
-    pulumi.runtime.setAllConfig({ ...config, "pacemaker:connection": JSON.stringify(connection) });
+    pulumi.runtime.setAllConfig({
+      ...config,
+      "pacemaker:connection": JSON.stringify({ ...connection, ...(replacesHosts && { hosts: undefined }) }),
+    });
     const program = (await import(`../../examples/${folder}/index`)) as unknown as Record<string, unknown>;
     await pulumi.runtime.disconnect();
     const outputs: Record<string, unknown> = {};

@@ -192,12 +192,14 @@ function parseJson(text: string, source: string): unknown {
 async function readStackConnection(values: ConnectionValues, { withLeavingNodes }: FindOptions): Promise<unknown> {
   const configured = await runPulumiCli(values, ["config", "get", "pacemaker:connection", "--json"]);
   const inConfig = configured.problem === undefined ? parseConfigObject(configured.text) : undefined;
-  if (hasAllHostKeys(inConfig) && !withLeavingNodes) return inConfig;
+  const hasHosts = (inConfig as Partial<Connection> | undefined)?.hosts !== undefined;
+  if (hasHosts && hasAllHostKeys(inConfig) && !withLeavingNodes) return inConfig;
   const exported = await runPulumiCli(values, ["stack", "export", "--show-secrets"]);
   const resources = exported.problem === undefined ? parseOwnResources(exported.text) : [];
-  const connection = inConfig ?? findConnectionInState(resources);
-  if (connection !== undefined)
-    return withRecordedNodes(connection, resources, withLeavingNodes ?? inConfig === undefined);
+  // The hosts of a MailRelay are in its program, and only the login is in the configuration.
+  const inState = hasHosts ? undefined : findConnectionInState(resources);
+  const connection = hasHosts ? inConfig : inState && applyOverrides(inState, inConfig ?? {});
+  if (connection !== undefined) return withRecordedNodes(connection, resources, withLeavingNodes ?? !hasHosts);
   const problems = [...new Set([configured, exported].flatMap(({ problem }) => problem ?? []))];
   throw new UsageError(
     `no connection was found: give --host for each node, or run this in the folder of a Pulumi project whose stack has one` +

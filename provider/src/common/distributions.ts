@@ -19,7 +19,7 @@ export interface Distribution {
   readonly installCommand: string;
   /** The packages, by the program or the feature that they provide. */
   readonly packages: Readonly<
-    Record<"authorities" | "nft" | "placeholder" | "saslauthd" | "saslLdap" | "saslSql" | "ss", string>
+    Record<"authorities" | "dovecot" | "nft" | "placeholder" | "saslauthd" | "saslLdap" | "saslSql" | "ss", string>
   >;
   /** What a cluster node needs besides Pacemaker, corosync and pcs. */
   readonly clusterPackages: readonly string[];

@@ -53,7 +53,8 @@ export async function presentSession(
 
 /** Returns the stored connection with the configured addresses and credentials, or undefined if that changes nothing. */
 function withConfiguredAccess(stored: Connection, setting: unknown): Connection | undefined {
-  const configured = connectionSchema.safeParse(setting).data;
+  // The hosts of a MailRelay are in its program.
+  const configured = setting ? connectionSchema.safeParse({ hosts: stored.hosts, ...setting }).data : undefined;
   if (!configured) return undefined;
   const { sudo, timeoutFactor, membershipId, knownHosts } = stored;
   const merged = { sudo, timeoutFactor, membershipId, knownHosts, ...configured };

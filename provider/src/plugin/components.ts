@@ -2,6 +2,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { ConstructResult } from "@pulumi/pulumi/provider";
 import { inputError } from "../sdk/components/errorWithoutStack";
+import { MailRelay } from "../sdk/components/mailRelay";
+import type { MailRelayArgs } from "../sdk/components/relayArgs";
 import { SmtpStack } from "../sdk/components/smtpStack";
 import type { HealthCheckArgs, SmtpStackArgs } from "../sdk/components/stackArgs";
 import { spoolFields } from "../sdk/components/spool";
@@ -19,6 +21,7 @@ const postfixFields = fieldsOf<SmtpStackArgs["postfix"]>({
   tls: true,
   files: true,
   trial: true,
+  undoRemoved: true,
 });
 const healthCheckFields = fieldsOf<HealthCheckArgs>({
   interval: true,
@@ -41,22 +44,30 @@ export function constructComponent(
   inputs: pulumi.Inputs,
   options: pulumi.ComponentResourceOptions,
 ): ConstructResult {
-  if (type !== "pacemaker:index:SmtpStack")
-    throw new Error(`${type} is not a component of this version of pacemaker: update the plugin`);
   const args = {
     ...inputs,
     connection: inputs.connection ?? configuredConnection(config),
     postfix: splitOutput(inputs.postfix, postfixFields),
-    healthCheck: splitOutput(withoutLateSwitch(name, inputs.healthCheck), healthCheckFields),
-    spool: splitOutput(inputs.spool, spoolFields),
-  } as unknown as SmtpStackArgs;
-  const stack = new SmtpStack(name, args, {
-    ...options,
-    transformations: [...(options.transformations ?? []), pinPluginVersion(config)],
-  });
+  };
+  const pinned = { ...options, transformations: [...(options.transformations ?? []), pinPluginVersion(config)] };
+  const component = construct(name, type, args, pinned);
   const outputNames = Object.keys(schema.resources[type]?.properties ?? {});
-  const outputs = outputNames.map((name) => [name, stack[name as keyof SmtpStack]]);
-  return { urn: stack.urn, state: Object.fromEntries(outputs) as pulumi.Inputs };
+  const outputs = outputNames.map((name) => [name, component[name as keyof typeof component]]);
+  return { urn: component.urn, state: Object.fromEntries(outputs) as pulumi.Inputs };
+}
+
+function construct(
+  name: string,
+  type: string,
+  inputs: pulumi.Inputs,
+  options: pulumi.ComponentResourceOptions,
+): pulumi.ComponentResource {
+  if (type === "pacemaker:index:MailRelay") return new MailRelay(name, inputs as MailRelayArgs, options);
+  if (type !== "pacemaker:index:SmtpStack")
+    throw new Error(`${type} is not a component of this version of pacemaker: update the plugin`);
+  const healthCheck = splitOutput(withoutLateSwitch(name, inputs.healthCheck), healthCheckFields);
+  const spool = splitOutput(inputs.spool, spoolFields);
+  return new SmtpStack(name, { ...inputs, healthCheck, spool } as unknown as SmtpStackArgs, options);
 }
 
 /**

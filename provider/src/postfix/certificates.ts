@@ -1,9 +1,31 @@
-/** Finds the certificates of Postfix that have expired or will expire soon. */
-import { X509Certificate } from "node:crypto";
+/** Finds the certificates of Postfix that cannot be used, have expired or will expire soon. */
+import { X509Certificate, createPrivateKey } from "node:crypto";
 import type { ServerCertificate } from "./delivery";
 
 const warningDays = 7;
 const dayMs = 86_400_000;
+
+/**
+ * Returns what is wrong with a key and its certificate, and in which of the two inputs. Returns undefined if they are
+ * valid.
+ */
+export function findTlsProblem(key: string, cert: string): { path: string; message: string } | undefined {
+  // The certificate file is world-readable on the nodes, and the state stores it unencrypted.
+  if (/BEGIN [A-Z ]*PRIVATE KEY/.test(cert))
+    return { path: "cert", message: "contains a private key: remove the key from it" };
+  let certificate: X509Certificate;
+  try {
+    certificate = new X509Certificate(cert);
+  } catch {
+    return { path: "cert", message: "does not contain a readable PEM certificate" };
+  }
+  try {
+    if (certificate.checkPrivateKey(createPrivateKey(key))) return undefined;
+  } catch {
+    return { path: "key", message: "does not contain a PEM private key that can be read without a passphrase" };
+  }
+  return { path: "key", message: "is not the key of the first certificate in cert" };
+}
 
 /** Returns "has expired on DATE" or "expires on DATE". Returns undefined if the PEM text is valid for long enough. */
 export function describeExpiry(pem: string, now: number): string | undefined {

@@ -5,6 +5,7 @@ import type { ObservedFiles, DesiredFile } from "../model/files";
 import { findIneffectiveParameters, type EffectiveSettings } from "./effective";
 import { planAdditions, type Additions, type SettingsOfNode } from "./addedSettings";
 import { findFixedHops, type RoutesOnNode } from "./fixedHops";
+import { editMainCfUndoably, editMasterCfUndoably } from "./formerSettings";
 import { editMainCf, parseMainCf } from "./mainCf";
 import { editMasterCf, parseMasterCf } from "./masterCf";
 import { refusalTablePaths, refusalTables } from "./refusals";
@@ -38,6 +39,8 @@ export interface DeclaredPostfix {
   readonly files: Readonly<Record<string, Omit<DesiredFile, "path">>>;
   /** Whether the package adds its own settings. It does not for the state of a release that added other ones, or none. */
   readonly hasAdditions?: boolean;
+  /** Whether what is no longer declared gets its former value again. */
+  readonly undoesRemoved?: boolean;
 }
 
 /** The facts about a node that its Postfix configuration depends on. */
@@ -148,9 +151,14 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
   // `files` may declare main.cf or master.cf as a whole.
   const wholeFile = (path: string): string | undefined => givenFiles.find((file) => file.path === path)?.content;
   const lastingMain = withoutTemporarySettings(main.text);
-  const newMaster = editMasterCf(master.text, declared.master);
+  const newMaster = (declared.undoesRemoved ? editMasterCfUndoably : editMasterCf)(master.text, declared.master);
   const nextMaster = wholeFile(masterPath) ?? newMaster;
-  const declaredMain = wholeFile(mainPath) ?? editMainCf(lastingMain, values, ineffective);
+  const presentFiles = Object.fromEntries(givenFiles.map(({ path }) => [path, node.seen[path]!]));
+  const declaredMain =
+    wholeFile(mainPath) ??
+    (declared.undoesRemoved
+      ? editMainCfUndoably(lastingMain, values, ineffective, presentFiles)
+      : editMainCf(lastingMain, values, ineffective));
   const additions = planDeclaredAdditions(declared, {
     main: parseMainCf(declaredMain),
     master: parseMasterCf(nextMaster),

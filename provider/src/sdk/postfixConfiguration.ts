@@ -82,6 +82,12 @@ export interface PostfixArgs {
    * answers worse. With false, all this is skipped, and `postfix check` still runs. Default true.
    */
   trial?: pulumi.Input<boolean | undefined>;
+  /**
+   * Whether what leaves the program is undone. A parameter or a service gets the value that the node had before, and a
+   * table or a file that the program has added is deleted. A destroy undoes nothing. Default false, and always true in a
+   * `MailRelay`.
+   */
+  undoRemoved?: pulumi.Input<boolean | undefined>;
 }
 
 export interface PostfixConfigurationArgs extends PostfixArgs, GateArgs {
@@ -140,6 +146,7 @@ const otherThanTls = Object.keys({
   maps: null,
   files: null,
   trial: null,
+  undoRemoved: null,
 } satisfies Record<Exclude<keyof PostfixConfigurationArgs, "tls">, null>);
 
 /** Postfix's configuration on every node of the cluster. An `SmtpStack` with `postfix` creates one by itself. */

@@ -6,14 +6,13 @@ import { onNode, type Project } from "../../../harness/cluster";
 import { holders } from "../../../harness/network/stack";
 import { addDisk } from "../../../harness/withoutQuorum/disks";
 import { daemonsOf, services } from "../../../harness/withoutQuorum/processes";
-import { deployRelayOn, type RelayOptions } from "../../../harness/withoutQuorum/stack";
+import { defaultTiming, deployRelayOn, type RelayOptions } from "../../../harness/withoutQuorum/stack";
 import { execOnNode, labDown, labUp, type Lab, type LabOptions, type Log } from "../../../lab";
 import { leaderOf } from "../../../lab/cgroups";
 import { nodePaths } from "../../../lab/paths";
 import { families, serviceFloatingAddress } from "../../../lab/serviceNetwork";
 import { startSelectiveRelay } from "../../../harness/mail/selectiveRelay";
 import type { Relay } from "../../../harness/mail/relay";
-import { defaultToleratedPauseMs } from "../../../provider/src/model/timing";
 import type { Revisions } from "./judge";
 import type { System } from "./plan";
 
@@ -31,7 +30,7 @@ const propertyOffset = 5000;
 /** Each revision differs from the others in main.cf and in the CIB. */
 export const optionsOf = (revision: number, lab: Lab): RelayOptions => ({
   hasIpv6: true,
-  timing: { toleratedPauseMs: defaultToleratedPauseMs, nodes: lab.nodes.length, links: 1 },
+  timing: defaultTiming(lab.nodes.length),
   main: { smtpd_banner: `$myhostname ESMTP revision ${revision}` },
   // The nodes see the load of the whole host, at which Pacemaker would run one action at a time.
   properties: { [revisionProperty]: propertyOffset + revision, "load-threshold": "10000%", "node-action-limit": 10 },

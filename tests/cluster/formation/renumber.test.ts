@@ -82,12 +82,22 @@ async function underMail(lab: Lab, run: string, work: () => Promise<unknown>): P
   return messages;
 }
 
+const pairProgram = `import * as pulumi from "@pulumi/pulumi";
+import * as pacemaker from "pulumi-pacemaker";
+
+const config = new pulumi.Config();
+const { connection } = new pacemaker.Cluster("mail", { packages: ["postfix"] });
+const [ip, cidrNetmask] = [config.require("ip"), config.requireNumber("cidrNetmask")];
+new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, waitForQuorum: false, gracePeriod: "10s" });
+`;
+
 async function renumberGuide(t: TestContext): Promise<void> {
   const lab = await freshMachines(t, suite, "installed", 2);
   const names = namesOf(1, 2);
   const project = await makeProject(t, lab, { program: { folder: join(REPO, "examples/from-scratch") } });
+  writeFileSync(join(project.dir, "index.ts"), pairProgram);
   const { plain, secret } = configuredConnection(lab);
-  await project.configure({ ...plain, ip: lab.floatingAddress, waitForQuorum: "false" }, secret);
+  await project.configure({ ...plain, ip: lab.floatingAddress }, secret);
   await useKnownHosts(project);
   const moveHost = (index: number, host: string): Promise<void> => {
     trustHostKey(project, host, lab.hostKeys[lab.hosts[index]!]!);

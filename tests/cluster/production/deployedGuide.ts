@@ -11,7 +11,7 @@ import { quoteArgv } from "../../../provider/src/common/quote";
 export const check = "npx pulumi-pacemaker explain --check --connect";
 
 /** The headings of the blocks that only the set-up with fencing runs, in their order. */
-export const fencingBlocks = ["With fencing", "Add BMCs", "Add BMCs", "Prove the fencing"];
+export const fencingBlocks = ["With fencing", "With fencing", "Add BMCs", "Add BMCs", "Prove the fencing"];
 
 export async function activeNode(lab: Lab, asked = "node-01"): Promise<string> {
   return (await runOn(lab, asked, "crm_resource --quiet --locate --resource smtp_ip")).trim();
@@ -58,6 +58,12 @@ export async function deploy(t: TestContext, guide: Guide): Promise<string> {
   await t.test("the first update has no warning about fencing", () => {
     assert.deepEqual(deployed.match(/.*(no fencing device|could not fence|was not tried).*/g), null);
   });
+  const preparation = "Prepare for certificates and alerts";
+  const update = guide.take(preparation);
+  if (guide.setUp !== "fencing") {
+    guide.writeProgram(preparation);
+    await guide.run(update);
+  }
   return configure;
 }
 

@@ -4,8 +4,9 @@ import { test } from "node:test";
 import { eventually, onlyOn } from "../../../harness/cluster";
 import { underLoad } from "../../../harness/delivery/load";
 import { recipient } from "../../../harness/delivery/stack";
+import { run } from "../../../harness/install";
 import { missingAfter, startRelay } from "../../../harness/mail/relay";
-import { adminHost, pair, runOn } from "../../../harness/production/guide";
+import { adminHost, pair, pathOn, runOn } from "../../../harness/production/guide";
 import { assertAlerts } from "./alerts";
 import {
   activeNode,
@@ -16,16 +17,16 @@ import {
   fencingBlocks,
   freshGuideMachines,
   installAlerts,
-  previewChange,
 } from "./deployedGuide";
 import { assertClosedPorts } from "./ports";
-import { assertPreviews, changesNodes, commonChanges, host, set, type Change } from "./previews";
+import { assertPreviews, changesFiles, changesNodes, restartsAddress, type Change } from "./previews";
 
+/** Each is an expression of sed for the program. */
 const changes: Record<string, Change> = {
-  ...commonChanges,
-  watchdog: [set("watchdog", "true"), /Remove "watchdog"/],
-  "another host": [set(host(2), "192.0.2.13"), changesNodes],
-  "a replaced host": [set(host(0), "192.0.2.13"), changesNodes],
+  address: [["s/2.25.24/2.26\\/24/"], restartsAddress],
+  hostname: [["s/mail.example.org/other.example.org/"], changesFiles],
+  "another node": [['s/"192.0.2.12"/&, "192.0.2.13"/'], changesNodes],
+  "an open relay": [["s/192.0.2.0.24/0.0.0.0\\/0/"], /the relay would be open/],
 };
 
 for (const suite of onlyOn("bookworm"))
@@ -45,7 +46,17 @@ for (const suite of onlyOn("bookworm"))
       assertClosedPorts(lab),
     );
 
-    await assertPreviews(t, changes, (change) => previewChange(guide, change));
+    await assertPreviews(t, changes, ([edit]) =>
+      guide.run(`sed -i.saved '${edit}' index.ts; npx pulumi-pacemaker preview || :; mv index.ts.saved index.ts`),
+    );
+
+    await t.test("a colleague's clone installs without the tarball's folder, and changes nothing", async () => {
+      const clone = `git init -q; git add .; git -c user.name=A -c user.email=a@example.org commit -qm Relay
+        git clone -q . ../clone; rm -rf .git ../*.tgz; cd ../clone; CC=false CXX=false npm ci --prefer-offline --no-audit`;
+      // The lab has no route to npm's registry.
+      await run(pathOn(lab, adminHost, "root/mail"), "sh", "-ec", clone);
+      assert.match(await guide.run("cd ../clone; pulumi up --stack prod --expect-no-changes --yes"), /unchanged/);
+    });
 
     await t.test("a new and a renewed certificate reach every node, and no client sees an error", async () => {
       const first = await deployCertificate(lab, guide);

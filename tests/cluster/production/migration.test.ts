@@ -33,11 +33,10 @@ async function step(t: TestContext, site: Site, name: string, work: () => Promis
   return summary;
 }
 
-async function writeProgram({ page }: Site, login = "") {
-  const listing = await page.onAdminHost(page.block("Write the program").replace("--out", `${login} $&`));
+async function writeProgram({ page }: Site) {
+  const listing = await page.onAdminHost(page.block("Write the program"));
   assert.match(listing, /libsasl2-modules/);
   assert.ok(!(await page.onAdminHost("cat *.ts Pulumi.*")).includes(nextHopLogin.password));
-  await page.onAdminHost(page.block("Write the program", 1));
 }
 
 /** Moves the stack to each node, and ends on the one that had it. */
@@ -142,7 +141,7 @@ test(`new nodes take over the address and the queue of a single server (${usual}
 
   const prepared = await step(t, site, "the preparation", async () => {
     await page.onMachine(oldServer, page.block("Give the old server an address of its own"));
-    await writeProgram(site, "--identity ~/.ssh/id_ed25519");
+    await writeProgram(site);
     await page.onAdminHost(page.block(toNewNodes));
     await page.onAdminHost(page.block(toNewNodes, 1));
   });

@@ -3,15 +3,15 @@ import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { tls } from "../../../harness/postfix/stack";
 
-/** The arguments of `pulumi config`, and what the preview must say afterwards. */
+/** The arguments of the command that makes the change, and what the preview must say afterwards. */
 export type Change = readonly [config: readonly string[], expected: RegExp];
 
 export const set = (key: string, value: string) => ["set", "--plaintext", "--path", key, value];
 export const host = (index: number) => `pacemaker:connection.hosts[${index}]`;
 
 export const changesNodes = /mail .*it changes the nodes.*In total: \d+ not simulated/s;
-const changesFiles = /smtp_postfix .*it manages files/s;
-const restartsAddress = /smtp_ip +changed; (restarts|moves)/;
+export const changesFiles = /smtp_postfix .*it manages files/s;
+export const restartsAddress = /smtp_ip +changed; (restarts|moves)/;
 
 /** The keys that both examples have. */
 export const commonChanges: Record<string, Change> = {

@@ -5,6 +5,7 @@ import type { FilesNode } from "../../files/inspect";
 import { contentDigest, type DesiredFile } from "../../model/files";
 import { planFiles } from "../../plan/files";
 import { postfixFilePaths } from "../../postfix/desiredFiles";
+import { withRecordsOf } from "../../postfix/formerSettings";
 import { editMainCf, parseMainCf } from "../../postfix/mainCf";
 import { withoutTemporarySettings } from "../../postfix/temporarySettings";
 import type { DeclaredFiles } from "./rolloutPlan";
@@ -41,16 +42,20 @@ export function findOtherChanges(
 export function onlyCertificate(folder: string, declared: DeclaredFiles, before: DeclaredFiles): DeclaredFiles {
   const { main, key, cert } = postfixFilePaths(folder);
   const isTls = (path: string): boolean => path === key || path === cert;
-  const parametersOf = ({ wanted }: DeclaredFiles, at: FilesNode): ReadonlyMap<string, string> =>
-    parseMainCf(withoutTemporarySettings(wanted(at).files.find(({ path }) => path === main)!.content));
+  const textOf = ({ wanted }: DeclaredFiles, at: FilesNode): string =>
+    withoutTemporarySettings(wanted(at).files.find(({ path }) => path === main)!.content);
 
   const mainOf = (at: FilesNode): string => {
-    const [old, next] = [parametersOf(before, at), parametersOf(declared, at)];
+    const wanted = textOf(declared, at);
+    const [old, next] = [parseMainCf(textOf(before, at)), parseMainCf(wanted)];
     const names = [...old.keys(), ...next.keys()].filter((name) => old.get(name) !== next.get(name));
     const text = at.inspection.files[main]!.text!;
     return names.length === 0
       ? text
-      : editMainCf(text, Object.fromEntries(names.map((name) => [name, next.get(name) ?? null])));
+      : withRecordsOf(
+          editMainCf(text, Object.fromEntries(names.map((name) => [name, next.get(name) ?? null]))),
+          wanted,
+        );
   };
 
   // A file that needs no change stays in the list, so that its secrets are masked in the output of the checks.
@@ -78,6 +83,7 @@ export function onlyCertificate(folder: string, declared: DeclaredFiles, before:
     wanted: (at) => ({ files: filesOf(at), builds: [] }),
     // A declared parameter that somebody has changed on a node stays so.
     accept: () => undefined,
+    afterRollout: () => Promise.resolve(),
     lacksOtherFiles: (at) => !planFiles(declared.wanted(at), at.inspection.files).paths.every(isTls),
   };
 }

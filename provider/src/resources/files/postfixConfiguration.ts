@@ -45,6 +45,7 @@ import {
 import { compareTablesCommand } from "../../postfix/maps";
 import { redirectParameters } from "../../postfix/tableRedirects";
 import { temporarySettings } from "../../postfix/temporarySettings";
+import { deleteDroppedFiles } from "./droppedFiles";
 import { recordPartlyKnownFiles } from "./plannedPostfix";
 import { reportingLeftovers } from "./leftovers";
 import { warnOfRefusingHops } from "../../await/nextHops";
@@ -91,6 +92,7 @@ const schema = inputsOf<PostfixConfigurationArgs>()({
   ...maxDisruptionSchema,
   ...postfixSchema,
   trial: flag.optional(),
+  undoRemoved: flag.optional(),
 })
   // `normalize` sets this input, so that a release which adds other settings updates the resource.
   .extend({ addedSettings: z.string().optional() })
@@ -226,9 +228,12 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     files: inputs.files ?? {},
     ...(inputs.tls ? { tls: inputs.tls } : {}),
     hasAdditions: inputs.addedSettings === addedSettingsRevision(),
+    undoesRemoved: inputs.undoRemoved === true,
   };
   const postfixOn = (nodes: readonly FilesNode[]): DeclaredPostfix =>
     withPostfixPermissions(session, changeKey(postfixConfiguration, inputs), postfix, nodes);
+  const wanted: DeclaredFiles["wanted"] = (target, others = []) =>
+    planPostfixFiles(resourceId, postfixOn([target, ...others]), parseNodePostfix(resourceId, target));
   return {
     session,
     resource: resourceId,
@@ -251,8 +256,10 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
       // Report a missing Postfix first. Otherwise the user would be told to create its folder and group by hand.
       for (const target of nodes) parseNodePostfix(resourceId, target);
     },
-    wanted: (target, others = []) =>
-      planPostfixFiles(resourceId, postfixOn([target, ...others]), parseNodePostfix(resourceId, target)),
+    wanted,
+    ...(inputs.undoRemoved && {
+      afterRollout: (nodes) => deleteDroppedFiles({ session, resource: resourceId, wanted }, folder, nodes),
+    }),
     ...postfixChecks(session, postfix),
     temporaryLines: temporarySettings,
     trial:

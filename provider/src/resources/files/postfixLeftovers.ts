@@ -50,6 +50,13 @@ export const findPostfixLeftovers: FindLeftovers = (previous, declared) => {
   const wholeFiles = paths.filter((path) => path === main || path === master);
   const removed = [...parameters.removed, ...services.removed];
   const sentenceIf = (names: readonly string[], sentence: string): string[] => (names.length > 0 ? [sentence] : []);
+  if (previous.undoRemoved && declared.some((one) => one.resourceId === previous.resourceId && one.undoRemoved)) {
+    const undone = [...parameters.kept, ...services.kept, ...removed, ...paths];
+    return {
+      sentences: sentenceIf(undone, `The update undoes what has left the program: ${undone.join(", ")}.`),
+      isExpected: true,
+    };
+  }
   const kept = [
     ...sentenceIf(
       parameters.kept,

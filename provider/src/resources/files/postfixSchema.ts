@@ -1,8 +1,8 @@
 /**
  * The schemas of the inputs that describe a Postfix configuration: main.cf, master.cf, lookup tables, TLS and files.
  */
-import { X509Certificate, createPrivateKey } from "node:crypto";
 import { z } from "zod";
+import { findTlsProblem } from "../../postfix/certificates";
 import { normalizePem } from "../../postfix/declaredText";
 import { postfixFilePaths, resolvePostfixPath } from "../../postfix/desiredFiles";
 import { content, file, namedFiles } from "./schema";
@@ -66,28 +66,6 @@ const tls = z.strictObject({ key: content, cert: content }).superRefine(({ key, 
   const problem = findTlsProblem(normalizePem(key), normalizePem(cert));
   if (problem) rejectInput(context, [problem.path], problem.message);
 });
-
-/**
- * Returns what is wrong with a key and its certificate, and in which of the two inputs. Returns undefined if they are
- * valid.
- */
-function findTlsProblem(key: string, cert: string): { path: string; message: string } | undefined {
-  // The certificate file is world-readable on the nodes, and the state stores it unencrypted.
-  if (/BEGIN [A-Z ]*PRIVATE KEY/.test(cert))
-    return { path: "cert", message: "contains a private key: remove the key from it" };
-  let certificate: X509Certificate;
-  try {
-    certificate = new X509Certificate(cert);
-  } catch {
-    return { path: "cert", message: "does not contain a readable PEM certificate" };
-  }
-  try {
-    if (certificate.checkPrivateKey(createPrivateKey(key))) return undefined;
-  } catch {
-    return { path: "key", message: "does not contain a PEM private key that can be read without a passphrase" };
-  }
-  return { path: "key", message: "is not the key of the first certificate in cert" };
-}
 
 export const postfixSchema = {
   main: z.record(parameter, mainValue).optional(),

@@ -1,0 +1,3 @@
+name: mail-relay
+description: A company's mail relay on two machines that have only an operating system
+runtime: nodejs
