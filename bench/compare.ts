@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { labDown, labUp } from "../lab";
 import { REPO } from "../harness/places";
 import { copyModules, linkDependencies } from "../harness/cluster/modules";
-import { comparisons, compareUsage, formatComparison, parseCompareArguments } from "./comparisons";
+import { comparisons, compareUsage, formatComparison, parseCompareArguments, type Comparison } from "./comparisons";
 import { Figures, runInterleaved } from "./measure";
 
 const labName = `bench${process.env.PACEMAKER_TEST_LANE ?? ""}-bookworm`;
@@ -33,9 +33,10 @@ async function main(): Promise<number> {
   try {
     build(commit, join(root, "checkout"));
     const modules = { before: install(join(root, "checkout")), now: install(REPO) };
-    const lab = await labUp({ suite: "bookworm", name: labName }, console.error);
+    const { machines, prepare }: Comparison = comparisons[part];
+    const lab = await labUp({ suite: "bookworm", ...machines, name: labName }, console.error);
     const figures = new Figures();
-    const benchmarks = await comparisons[part].prepare(lab, modules, cleanUp);
+    const benchmarks = await prepare(lab, modules, cleanUp);
     const failures = await runInterleaved(benchmarks, rounds, figures, console.error);
     for (const line of formatComparison(options, figures)) console.log(line);
     return failures.length > 0 ? 1 : 0;

@@ -1,6 +1,8 @@
 /** What `npm run bench:compare` can measure with two versions of the package, and how it reports the result. */
 import { parseArgs } from "node:util";
-import { labReset, type Lab } from "../lab";
+import { labDown, labReset, labUp, type Lab, type LabOptions } from "../lab";
+import { startRelay } from "../harness/mail/relay";
+import { formerReadmeProgram, readmeProgram } from "../harness/mailRelay/firstPrograms";
 import { smtpStack } from "../harness/cluster/stack";
 import { coldInputs } from "../harness/delivery/stack";
 import { program as stackProgram } from "../harness/postfix/stack";
@@ -22,11 +24,13 @@ type Version = (typeof versions)[number];
 /** The node_modules of each version. */
 type Modules = Readonly<Record<Version, string>>;
 
-interface Comparison {
+export interface Comparison {
   /** The figures that are measured with each version. */
   readonly names: readonly string[];
   /** Default: seconds. */
   readonly unitOf?: (name: string) => string;
+  /** Default: a cluster of three nodes. */
+  readonly machines?: LabOptions;
   /** Returns the benchmarks of one round. */
   readonly prepare: (lab: Lab, modules: Modules, cleanUp: (() => void)[]) => Promise<Benchmark[]>;
 }
@@ -65,6 +69,26 @@ const speedComparison = (...jobs: Job[]): Comparison => ({
   names: jobs.map(({ name }) => name),
   prepare: (lab, modules, cleanUp) => prepareJobs(jobs, lab, modules, cleanUp),
 });
+
+const firstUp = "first up of the README's program";
+const bareMachines = { suite: "bookworm", stage: "bare", nodes: 2 } as const;
+
+/** Each version deploys its own README's program, on new machines. */
+function prepareFirstUp({ name }: Lab, modules: Modules, cleanUp: (() => void)[]): Promise<Benchmark[]> {
+  const programs = { before: formerReadmeProgram(), now: readmeProgram() };
+  const benchmarks = versions.map((version): Benchmark => ({
+    name: figureOf(firstUp, version),
+    async run() {
+      await labDown(name);
+      const lab = await labUp({ ...bareMachines, name });
+      const project = await BenchProject.make(lab, programs[version], cleanUp, {}, modules[version]);
+      const smarthost = await startRelay(lab);
+      const { outcome } = await project.run("up").finally(() => smarthost.stop());
+      return { [figureOf(firstUp, version)]: outcome.seconds };
+    },
+  }));
+  return Promise.resolve(benchmarks);
+}
 
 /** Both versions check one stack, which the commit has created. */
 async function prepareCheck(lab: Lab, modules: Modules, cleanUp: (() => void)[]): Promise<Benchmark[]> {
@@ -120,6 +144,7 @@ export const comparisons = {
     { name: "up of the cold program", verb: "up", text: stackProgram(coldInputs) },
     { name: "up of 100 addresses", verb: "up", text: program(100) },
   ),
+  first: { names: [firstUp], machines: bareMachines, prepare: prepareFirstUp },
   check: { names: checkNames, prepare: prepareCheck },
   intake: outageComparison(intakeFaults, intakeFigure, measureOutage, { prepareLab: prepareForIntake }),
   moves: outageComparison(Object.keys(plainFaults), (standby, fault) => `${standby}, ${fault}`, measurePlainFault),
@@ -143,6 +168,7 @@ Measures COMMIT and the working tree in turns on one lab, in 5 rounds by default
 
   --only speed    an up of an SmtpStack, and a preview of 300 addresses (default)
   --only creates  an up of the cold program, and one of 100 addresses
+  --only first    the first up of the README's program on two bare machines, against that program of release 0.7.0
   --only check    explain --check on the cold program while it is healthy, with --host and in its project
   --only moves    the outages of a planned move, a kill and a hang, cold and hot (slow)
   --only readme   the same for the whole cold program, with a pulled cable, a dead port and its idle cost (slow)

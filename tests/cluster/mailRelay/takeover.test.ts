@@ -11,26 +11,11 @@ import {
   relayPackages,
   startSurroundings,
 } from "../../../harness/mailRelay/example";
+import { formerReadmeProgram } from "../../../harness/mailRelay/firstPrograms";
 import { addressNode, sh } from "../../../harness/postfix/stack";
 
-const former = `
-const cluster = new pacemaker.Cluster("mail", {
-  connection,
-  packages: ["postfix"],
-  totem: { token: 600, token_coefficient: 0, token_retransmits_before_loss_const: 3 },
-  transport: { links: [{ ping_interval: 250, ping_timeout: 2000 }] },
-});
-new pacemaker.SmtpStack("smtp", {
-  connection: cluster.connection,
-  ip,
-  cidrNetmask,
-  gracePeriod: "10s",
-  waitForQuorum: false,
-  healthCheck: { interval: "4s", timeout: "1s", failures: 2 },
-  postfix: { main: { myhostname: "mail.example.org", mynetworks: "127.0.0.0/8 192.0.2.1", relayhost: "[192.0.2.1]:25" } },
-});
-const properties = { "transition-delay": "20ms", "dc-deadtime": "2s" };
-new pacemaker.ClusterProperties("fast-takeover", { connection: cluster.connection, properties });`;
+const main = { myhostname: "mail.example.org", mynetworks: "127.0.0.0/8 192.0.2.1", relayhost: "[192.0.2.1]:25" };
+const former = formerReadmeProgram({ postfix: { main } });
 
 const relay = (inputs: object) => `
 exports.dnsRecords = new pacemaker.MailRelay("mail", {

@@ -92,7 +92,10 @@ export interface MailRelayArgs
 }
 
 /** A connection whose hosts are the relay's `nodes`. */
-export interface RelayConnectionArgs extends Omit<ConnectionArgs, "hosts" | "membershipId"> {}
+export interface RelayConnectionArgs extends Omit<ConnectionArgs, "hosts" | "membershipId"> {
+  /** If it is set, it must list the relay's `nodes`, in their order. Default: those. */
+  hosts?: pulumi.Input<pulumi.Input<string>[] | undefined>;
+}
 
 /** The server to which a relay hands its mail. */
 export interface SmarthostArgs {
