@@ -188,6 +188,9 @@ function parseJson(text: string, source: string): unknown {
   }
 }
 
+/** The Pulumi stack exists, and neither its configuration nor its state names a host. */
+export class UndeployedStackError extends UsageError {}
+
 /** Reads the connection from the stack's `pacemaker:connection` setting, or else from the resources in its state. */
 async function readStackConnection(values: ConnectionValues, { withLeavingNodes }: FindOptions): Promise<unknown> {
   const configured = await runPulumiCli(values, ["config", "get", "pacemaker:connection", "--json"]);
@@ -201,7 +204,7 @@ async function readStackConnection(values: ConnectionValues, { withLeavingNodes 
   const connection = hasHosts ? inConfig : inState && applyOverrides(inState, inConfig ?? {});
   if (connection !== undefined) return withRecordedNodes(connection, resources, withLeavingNodes ?? !hasHosts);
   const problems = [...new Set([configured, exported].flatMap(({ problem }) => problem ?? []))];
-  throw new UsageError(
+  throw new (exported.problem === undefined ? UndeployedStackError : UsageError)(
     `no connection was found: give --host for each node, or run this in the folder of a Pulumi project whose stack has one` +
       (problems.length > 0 ? `.\nPulumi could not be queried: ${problems.join("\n")}` : ""),
   );

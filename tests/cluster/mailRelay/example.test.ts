@@ -70,13 +70,15 @@ test("a company's relay", async (t) => {
       receipts.flatMap(({ error }) => error ?? []),
       [],
     );
+    // A delivery that meets a reload may be deferred for five minutes.
+    t.diagnostic(`deferred: ${(await onEachNode("postqueue -j | grep delay_reason || :; postqueue -f")).join("")}`);
     for (const { messageId } of receipts)
       assert.match((await hops.arrivalOf(messageId)).signer ?? "none", /^s202[67]\./);
     t.diagnostic(`${receipts.length} messages during the update`);
   }
 
   succeeded(await project.preview());
-  t.diagnostic((await up()).output);
+  await up();
   await publishRecords(project, hops);
   const active = String((await project.outputs()).activeNode);
   const passive = lab.nodes.find(({ name }) => name !== active)!.name;

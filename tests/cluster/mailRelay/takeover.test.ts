@@ -41,7 +41,7 @@ test("a running relay becomes a MailRelay", async (t) => {
   async function change(inputs: object) {
     project.writeProgram(relay(inputs));
     const { steps } = succeeded(await project.preview());
-    const receipts = await clients.during([{}, {}], async () => t.diagnostic((await up()).output));
+    const receipts = await clients.during([{}, {}], up);
     assert.deepEqual(
       receipts.flatMap(({ error }) => error ?? []),
       [],
@@ -96,7 +96,7 @@ test("a running relay becomes a MailRelay", async (t) => {
     await change({});
     assert.deepEqual(await onEachNode(settings), before);
     assert.deepEqual(
-      await onEachNode("pidof opendkim dovecot; ls -d /etc/opendkim-relay /etc/dovecot/relay* 2>/dev/null || :"),
+      await onEachNode("pidof opendkim dovecot || :; ls -d /etc/opendkim-relay /etc/dovecot/relay* 2>/dev/null || :"),
       ["", ""],
     );
   });

@@ -22,9 +22,9 @@ test("a MailRelay in YAML signs a user's mail on RHEL's imitation", async (t) =>
   const name = testLabName("rhel");
   await labDown(name);
   t.after(() => labDown(name));
-  const lab = await labUp({ name, suite: "trixie", variant: "rhel", stage: "installed", nodes: 2 }, console.log);
-  // These machines have no package source.
-  await Promise.all(lab.nodes.map((node) => installPackage(lab, node.name, relayPackages, ":")));
+  const lab = await labUp({ name, suite: "trixie", variant: "rhel", nodes: 2 }, console.log);
+  // These machines come with a cluster, and have no package source.
+  await Promise.all(lab.nodes.map((node) => installPackage(lab, node.name, relayPackages, "pcs cluster destroy")));
   const { authority, hops, clients } = await startSurroundings(t, lab);
   const { key, cert } = await authority.issue("mail.example.org");
   const { hosts, privateKey, hostKeys } = labConnection(lab);

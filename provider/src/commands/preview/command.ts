@@ -11,7 +11,7 @@ import { formatPreviewTable } from "./table";
 import { formatPreviewSvg } from "./svg";
 import { harmfulLosses, buildPreviewReport, buildReportWithoutCluster, type DryRunReport } from "./report";
 import { defineCommand, parseIntegerOption, type Output, type Cli } from "../command";
-import { connectionOptions, withConnection } from "../connection";
+import { connectionOptions, findConnection, UndeployedStackError } from "../connection";
 import { readText, writeText } from "../files";
 import { parsePulumiPreview, type ResourceState } from "./steps";
 import { runPulumiCli, type StackChoice } from "../../pulumi/cli";
@@ -77,12 +77,18 @@ simulation on that copy. The cluster is not changed.
       isPrinted = true;
       output.out(text);
     };
-    return withConnection(cli, values, (connection) =>
-      runPreview(cli, connection, { format, plan, svg, maxDisruption, survives, stack, cwd }, { ...output, out }),
-    ).catch((error: unknown) => {
-      if (!isPrinted) printFailure(format, [(error as Error).message], output);
-      throw error;
-    });
+    return findConnection(cli, values)
+      .catch((error: unknown) => {
+        if (error instanceof UndeployedStackError) return error;
+        throw error;
+      })
+      .then((connection) =>
+        runPreview(cli, connection, { format, plan, svg, maxDisruption, survives, stack, cwd }, { ...output, out }),
+      )
+      .catch((error: unknown) => {
+        if (!isPrinted) printFailure(format, [(error as Error).message], output);
+        throw error;
+      });
   },
 });
 
@@ -99,7 +105,12 @@ function printFailure(format: PreviewOptions["format"], errors: readonly string[
 const limitExceededExitCode = 3;
 
 /** Applies Pulumi's plan in a dry run, prints the report, checks it against the limits, and returns the exit code. */
-async function runPreview(cli: Cli, connection: Connection, options: PreviewOptions, output: Output): Promise<number> {
+async function runPreview(
+  cli: Cli,
+  connection: Connection | UndeployedStackError,
+  options: PreviewOptions,
+  output: Output,
+): Promise<number> {
   const text = await readPlanText(options);
   const preview = parsePlan(text, options.plan);
   if (preview.errors.length > 0) {
@@ -115,8 +126,9 @@ async function runPreview(cli: Cli, connection: Connection, options: PreviewOpti
     ? parsePlan(text, options.plan, await readStackStates(options, output))
     : preview;
   cli.pool.readInSessions();
-  if (await lacksCluster(cli.deployment.session(connection), planned)) {
-    printReport(buildReportWithoutCluster(connection.hosts, planned), new Set(), options, output);
+  if (connection instanceof Error || (await lacksCluster(cli.deployment.session(connection), planned))) {
+    const hosts = connection instanceof Error ? hostsOfNewCluster(planned, connection) : connection.hosts;
+    printReport(buildReportWithoutCluster(hosts, planned), new Set(), options, output);
     if (options.maxDisruption === "stop" && options.survives === 0) return 0;
     output.err("--max-disruption and --survives cannot be checked before the Cluster exists\n");
     return limitExceededExitCode;
@@ -183,6 +195,13 @@ async function runPreview(cli: Cli, connection: Connection, options: PreviewOpti
     return limitExceededExitCode;
   }
   return report.results.some(({ outcome }) => outcome === "refused") ? 1 : 0;
+}
+
+/** Before the first update of a MailRelay, only its plan names the hosts. Throws the error if the plan has no Cluster. */
+function hostsOfNewCluster(planned: readonly Operation[], error: Error): string[] {
+  const { hosts } = (planned.find(({ type }) => type.ownsConnection)?.inputs.connection ?? {}) as Partial<Connection>;
+  if (!Array.isArray(hosts)) throw error;
+  return hosts as string[];
 }
 
 /** Whether the plan creates a Cluster on hosts that have none yet, or whose host keys it has yet to trust. */

@@ -17,10 +17,15 @@ const folder = "/etc/opendkim-relay";
 /** A reload keeps the old settings if the new ones are wrong. The test must open the new copies of the tables. */
 const testSettings = `sed "s|${folder}|$2|" "$1" | /usr/sbin/opendkim -n -x /dev/stdin`;
 
+/** Debian starts OpenDKIM when it installs it, and a reload opens no other socket. */
+const activate =
+  `if ss -Hlnt sport = :${port} | grep -q .; then systemctl try-reload-or-restart ${dkimUnit}; ` +
+  `else systemctl try-restart ${dkimUnit}; fi`;
+
 export const dkimService = (): ServiceFiles => ({
   folders: [folder],
   check: ["/bin/sh", "-c", testSettings, "opendkim -n", `{${settingsPath}}`, `{${folder}}`],
-  activate: ["/usr/bin/systemctl", "try-reload-or-restart", dkimUnit],
+  activate: ["/bin/sh", "-c", activate],
 });
 
 /** Returns undefined unless the text is a key that OpenDKIM can sign with. */

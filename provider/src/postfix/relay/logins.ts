@@ -36,11 +36,18 @@ ExecReload=/bin/sh -c 'kill -HUP $MAINPID'
 ExecStop=
 `;
 
-/** Dovecot notices a new list of users by itself, and a reload would end the logins that are under way. */
+/**
+ * Debian starts Dovecot with other settings when it installs it. Afterwards, Dovecot notices a new list of users by itself,
+ * and a reload would end the logins that are under way.
+ */
+const activate =
+  `systemctl daemon-reload && if ! grep -qs /etc/dovecot/relay- "/proc/$(systemctl show --value -p MainPID ${loginUnit})/cmdline"; ` +
+  `then systemctl try-restart ${loginUnit}; fi`;
+
 export const loginService = (): ServiceFiles => ({
   folders: [dropIns],
   check: ["/bin/sh", "-c", `/usr/bin/doveconf -n -c "$1/relay-${installedVersion}.conf"`, "doveconf", "{/etc/dovecot}"],
-  activate: ["/usr/bin/systemctl", "daemon-reload"],
+  activate: ["/bin/sh", "-c", activate],
 });
 
 /** Every run of the program hashes every password. */
