@@ -55,7 +55,7 @@ for (const suite of onlyOn("bookworm"))
         git clone -q . ../clone; rm -rf .git ../*.tgz; cd ../clone; CC=false CXX=false npm ci --prefer-offline --no-audit`;
       // The lab has no route to npm's registry.
       await run(pathOn(lab, adminHost, "root/mail"), "sh", "-ec", clone);
-      assert.match(await guide.run("cd ../clone; pulumi up --stack prod --expect-no-changes --yes"), /unchanged/);
+      assert.match(await guide.run("pulumi up --cwd ../clone --stack prod --expect-no-changes --yes"), /unchanged/);
     });
 
     await t.test("a new and a renewed certificate reach every node, and no client sees an error", async () => {
