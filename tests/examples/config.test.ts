@@ -19,7 +19,8 @@ const pageOf = (example: string): string => read(example, filesOf(example).page)
 /** The keys that the project declares without a default, or that its program requires if it declares none. */
 function neededKeys(example: string): string[] {
   const [, config = ""] = read(example, filesOf(example).project).split("\nconfig:\n");
-  if (config === "") return [...read(example, "index.ts").matchAll(/config\.require.*?\("(\w+)"/g)].map(([, key]) => key!);
+  if (config === "")
+    return [...read(example, "index.ts").matchAll(/config\.require.*?\("(\w+)"/g)].map(([, key]) => key!);
   return config
     .split(/^ {2}(?=\w)/m)
     .filter((key) => key !== "" && !/^ {4}default:/m.test(key))
