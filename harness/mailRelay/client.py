@@ -23,7 +23,7 @@ def send(letter: Dict[str, Any], receipt: Dict[str, Any]) -> None:
     context = ssl.create_default_context(cafile=letter["authority"])
     context.check_hostname = False
     place = letter["host"], letter["port"], "client.lab.example"
-    options = {"timeout": 30, "source_address": (letter["source"], 0)}
+    options: Dict[str, Any] = {"timeout": 30, "source_address": (letter["source"], 0)}
     smtp = smtplib.SMTP_SSL(*place, context=context, **options) if place[1] == 465 else smtplib.SMTP(*place, **options)
     with smtp:
         if letter.get("startsTls"):

@@ -126,6 +126,14 @@ test("reports an invalid connection with this package's messages instead of zod'
   });
 });
 
+test("takes the hosts from the state if the configuration has only a login", async (t) => {
+  const login = { user: "deploy", hostKeys: { "192.0.2.21": `SHA256:${"A".repeat(43)}` } };
+  const resources = [resource("pacemaker:index:Tag", { connection: { hosts: ["192.0.2.21"], user: "former" } })];
+  stubPulumi(t, { "config get": { value: JSON.stringify(login) }, "stack export": { deployment: { resources } } });
+  const { hosts, user } = await findConnection(createCli(), {});
+  assert.deepEqual([hosts, user], [["192.0.2.21"], "deploy"]);
+});
+
 test("reports a missing folder once, and not as a missing program", async (t) => {
   stubPulumi(t, {});
   await assert.rejects(findConnection(createCli(), { cwd: "/no/such" }), ({ message }) => {

@@ -12,6 +12,8 @@ const exportedTypes = Object.entries(pacemaker)
   .map(([name]) => name)
   // It needs machines without a cluster. tests/cluster/formation/life.test.ts covers it in CI.
   .filter((name) => name !== "Cluster")
+  // It has a Cluster. tests/cluster/mailRelay covers it.
+  .filter((name) => name !== "MailRelay")
   // It needs DRBD in the kernel, which a container lacks. `npm run soak -- machines` covers it.
   .filter((name) => name !== "ReplicatedDisk")
   .sort();

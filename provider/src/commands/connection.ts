@@ -195,11 +195,10 @@ export class UndeployedStackError extends UsageError {}
 async function readStackConnection(values: ConnectionValues, { withLeavingNodes }: FindOptions): Promise<unknown> {
   const configured = await runPulumiCli(values, ["config", "get", "pacemaker:connection", "--json"]);
   const inConfig = configured.problem === undefined ? parseConfigObject(configured.text) : undefined;
-  const hasHosts = (inConfig as Partial<Connection> | undefined)?.hosts !== undefined;
+  const hasHosts = inConfig !== undefined && !isOnlyLogin(inConfig);
   if (hasHosts && hasAllHostKeys(inConfig) && !withLeavingNodes) return inConfig;
   const exported = await runPulumiCli(values, ["stack", "export", "--show-secrets"]);
   const resources = exported.problem === undefined ? parseOwnResources(exported.text) : [];
-  // The hosts of a MailRelay are in its program, and only the login is in the configuration.
   const inState = hasHosts ? undefined : findConnectionInState(resources);
   const connection = hasHosts ? inConfig : inState && applyOverrides(inState, inConfig ?? {});
   if (connection !== undefined) return withRecordedNodes(connection, resources, withLeavingNodes ?? !hasHosts);
@@ -209,6 +208,14 @@ async function readStackConnection(values: ConnectionValues, { withLeavingNodes 
       (problems.length > 0 ? `.\nPulumi could not be queried: ${problems.join("\n")}` : ""),
   );
 }
+
+/** Whether the setting is valid except that it has no hosts, as for a MailRelay, whose program has them. */
+const isOnlyLogin = (setting: unknown): boolean =>
+  typeof setting === "object" &&
+  setting !== null &&
+  !("hosts" in setting) &&
+  !hasTooManyJumpHosts(setting) &&
+  connectionSchema.safeParse(setting).error!.issues.every(({ path }) => path[0] === "hosts");
 
 /** Whether the connection brings its own host keys, and so needs none that a `Cluster` has recorded in the state. */
 function hasAllHostKeys(connection: unknown): boolean {
