@@ -2,7 +2,7 @@
 import { parseArgs } from "node:util";
 import { labDown, labReset, labUp, type Lab, type LabOptions } from "../lab";
 import { startRelay } from "../harness/mail/relay";
-import { formerReadmeProgram, readmeProgram } from "../harness/mailRelay/firstPrograms";
+import { formerReadmeProgram, readmeProgram, releasedInputs } from "../harness/mailRelay/firstPrograms";
 import { smtpStack } from "../harness/cluster/stack";
 import { coldInputs } from "../harness/delivery/stack";
 import { program as stackProgram } from "../harness/postfix/stack";
@@ -75,7 +75,7 @@ const bareMachines = { suite: "bookworm", stage: "bare", nodes: 2 } as const;
 
 /** Each version deploys its own README's program, on new machines. */
 function prepareFirstUp({ name }: Lab, modules: Modules, cleanUp: (() => void)[]): Promise<Benchmark[]> {
-  const programs = { before: formerReadmeProgram(), now: readmeProgram() };
+  const programs = { before: formerReadmeProgram(releasedInputs), now: readmeProgram() };
   const benchmarks = versions.map((version): Benchmark => ({
     name: figureOf(firstUp, version),
     async run() {

@@ -1,4 +1,4 @@
-/** The README's program, for a project in JavaScript: as it is, and as release 0.7.0 had it. */
+/** The README's program, for a project in JavaScript: as it is, and as a Cluster and an SmtpStack. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { REPO } from "../places";
@@ -8,11 +8,19 @@ export const readmeProgram = (): string =>
     .exec(readFileSync(join(REPO, "index.ts"), "utf8"))![0]
     .replace("nodes:", "connection, $&");
 
+/** The inputs that the README of release 0.7.0 had too, and that are implied by now. */
+export const releasedInputs = {
+  standby: "hot",
+  healthCheck: { acceptsMail: true, network: true, interval: "4s", timeout: "1s", failures: 2 },
+  autoDrain: true,
+  meta: { "resource-stickiness": 100 },
+};
+
 /** @param inputs further inputs of the stack */
 export const formerReadmeProgram = (inputs: object = {}): string => `
 const cluster = new pacemaker.Cluster("mail", {
   connection,
-  packages: ["postfix"],
+  packages: ["postfix", "nftables"],
   totem: { token: 600, token_coefficient: 0, token_retransmits_before_loss_const: 3 },
   transport: { links: [{ ping_interval: 250, ping_timeout: 2000 }] },
 });

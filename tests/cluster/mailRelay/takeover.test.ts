@@ -1,4 +1,4 @@
-/** The guide's program of release 0.7.0 becomes a MailRelay, which then gains and loses its optional inputs. */
+/** A program with a Cluster and an SmtpStack becomes a MailRelay, which then gains and loses its optional inputs. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
