@@ -16,7 +16,7 @@ export interface RelayOptions {
   readonly inputs?: object;
   /** Further cluster properties. */
   readonly properties?: object;
-  /** What the times are derived from. Default: the default pause, one link, and the number of machines or else two. */
+  /** The inputs of `timingOf`. Default: `defaultTiming` for the lab's nodes, and in `relayProgram` for two. */
   readonly timing?: TimingInputs;
 }
 

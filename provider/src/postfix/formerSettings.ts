@@ -7,7 +7,7 @@ import { ensureFinalNewline } from "./logicalLines";
 import { editMainCf, findDifferingParameters, parseMainCf, type MainChanges } from "./mainCf";
 import { editMasterCf, parseMasterCf, type MasterChanges } from "./masterCf";
 
-/** By the name of a parameter, the key of a service or the path of a file. Null stands for one that was absent. */
+/** The former value of each declared parameter, service or file, by its name. Null means that the node had none. */
 type Records = ReadonlyMap<string, string | null>;
 
 const tag = "#pulumi-pacemaker-former";

@@ -67,7 +67,8 @@ function smarthostParts({ host, user, password, ca, port = user === undefined ? 
       maps: { "smarthost-tls": linesOf([`${hop} secure match=${host}`]) },
     },
     ca !== undefined && {
-      // Postfix reads this file before it enters its chroot jail, and the `tafile` of a policy afterwards.
+      // A `tafile` in the TLS policy would be opened inside the chroot jail, where the file is missing.
+      // smtp_tls_CAfile is read before Postfix enters the jail.
       fixed: { smtp_tls_CAfile: `/etc/postfix/${authorityFile}`, smtp_tls_CApath: "" },
       files: [authorityFile],
     },

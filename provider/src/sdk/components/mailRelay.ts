@@ -1,4 +1,4 @@
-/** The MailRelay component: a Cluster, an SmtpStack and their files, from what is particular to a site. */
+/** The MailRelay component: it declares a Cluster, an SmtpStack, and the files of OpenDKIM and Dovecot. */
 import * as pulumi from "@pulumi/pulumi";
 import { dkimService, dkimUnit } from "../../postfix/relay/dkim";
 import type { FileContents, ServiceFiles } from "../../postfix/relay/inputs";
