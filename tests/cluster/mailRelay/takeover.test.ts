@@ -11,11 +11,11 @@ import {
   relayPackages,
   startSurroundings,
 } from "../../../harness/mailRelay/example";
-import { formerReadmeProgram } from "../../../harness/mailRelay/firstPrograms";
+import { formerReadmeProgram, releasedInputs } from "../../../harness/mailRelay/firstPrograms";
 import { addressNode, sh } from "../../../harness/postfix/stack";
 
 const main = { myhostname: "mail.example.org", mynetworks: "127.0.0.0/8 192.0.2.1", relayhost: "[192.0.2.1]:25" };
-const former = formerReadmeProgram({ postfix: { main } });
+const former = formerReadmeProgram({ ...releasedInputs, postfix: { main } });
 
 const relay = (inputs: object) => `
 exports.dnsRecords = new pacemaker.MailRelay("mail", {

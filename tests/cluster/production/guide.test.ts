@@ -6,7 +6,8 @@ import { underLoad } from "../../../harness/delivery/load";
 import { recipient } from "../../../harness/delivery/stack";
 import { run } from "../../../harness/install";
 import { missingAfter, startRelay } from "../../../harness/mail/relay";
-import { adminHost, pair, pathOn, runOn } from "../../../harness/production/guide";
+import { adminHost, monitoringHost, pair, pathOn, runOn } from "../../../harness/production/guide";
+import { awaitAlerts } from "../../../harness/production/observe";
 import { assertAlerts } from "./alerts";
 import {
   activeNode,
@@ -68,10 +69,17 @@ for (const suite of onlyOn("bookworm"))
 
     await t.test("a healthy cluster has no alert", () => installAlerts(lab, guide));
 
-    await t.test("the drill and an update move the stack, and no client sees an error", async () => {
+    await t.test("the drill moves the stack, and a probe of another port raises an alert", async () => {
       const before = await activeNode(lab);
       await guide.follow("The first drill");
       assert.notEqual(await activeNode(lab), before);
+      await guide.follow("The first drill", monitoringHost);
+      await awaitAlerts(lab, "MailNotTaken");
+      await guide.follow("The first drill", monitoringHost);
+      await awaitAlerts(lab);
+    });
+
+    await t.test("an update moves the stack, and no client sees an error", async () => {
       const active = await activeNode(lab);
       await withoutErrors(async () => {
         const begin = guide.take("Monthly updates");
