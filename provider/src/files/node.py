@@ -365,6 +365,8 @@ def try_out(root):
         remove(root + path, None)
         content = bytes_of(file["content"])
         make(root + path, None, content, uid, gid, int(file["mode"], 8))
+        # Postfix waits until a file that was just written is a second old.
+        os.utime(root + path, (time.time() - 5,) * 2)
         files.append((path, content, uid, gid, int(file["mode"], 8)))
     for one in request["builds"]:
         make_folders(root, os.path.dirname(one["makes"]))

@@ -8,7 +8,9 @@ say() { printf '\036%s\n' "$1"; }
 quote() { printf '%s\n' "$1" | grep -av ': undefined parameter: '; }
 # An address that only the active node has would fail the check on all the others.
 cp -a "$folder" "$folder.check" || exit 1
-/usr/sbin/postconf -c "$folder.check" -e inet_interfaces=loopback-only || exit 1
+# Postfix waits until a main.cf that was just written is a second old.
+edit() { /usr/sbin/postconf -c "$folder.check" -e "$@" && touch -d @0 "$folder.check/main.cf"; }
+edit inet_interfaces=loopback-only || exit 1
 unused() { /usr/sbin/postconf "$@" -n 2>&1 >/dev/null | sed -n 's/.*unused parameter: \([^=]*\)=.*/\1/p' | sort -u; }
 # Either look leaves out one value, which may be all that refers to a parameter: what both name is unused.
 for name in $({ unused -c "$folder" -o mynetworks=; unused -c "$folder.check"; } | sort | uniq -d); do
@@ -51,7 +53,7 @@ fi
 mkdir -p "$folder.queue" || exit 1
 # Debian 13 would otherwise fill the chroot jail anew, and print a line for each file.
 [ ! -d "$queue/etc" ] || cp -a "$queue/etc" "$folder.queue/" || exit 1
-/usr/sbin/postconf -c "$folder.check" -e "queue_directory=$folder.queue" "data_directory=$folder.data" || exit 1
+edit "queue_directory=$folder.queue" "data_directory=$folder.data" || exit 1
 # On a terminal it says what is wrong; anywhere else that goes to the log.
 words=$(run_python -c 'import pty, sys
 sys.exit(pty.spawn(sys.argv[1:]) != 0)' /usr/sbin/postfix -c "$folder.check" check) || bad=1

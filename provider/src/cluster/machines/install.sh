@@ -13,7 +13,10 @@ shift
 
 # The output goes to a file, so that a lost connection does not interrupt the package manager.
 log=$(mktemp)
-trap 'rm -f "$log"' EXIT
+masks=
+# shellcheck disable=SC2086 # The paths have no spaces.
+trap 'rm -f "$log" $masks; [ -z "$masks" ] || systemctl daemon-reload' EXIT
+trap 'exit 143' HUP TERM
 
 fail() {
   if grep -qE 'Could not get lock|(was|is) locked by ' "$log"; then exit 75; fi
@@ -24,6 +27,16 @@ fail() {
 apt_install() {
   apt-get install --yes --no-install-recommends --no-remove --no-upgrade \
     -o Dpkg::Options::=--force-confold "$@" >"$log" 2>&1 || fail
+}
+
+# Debian would start a cluster of its own, and wait for it. The Cluster starts these units when it has configured them.
+mask_new_cluster_units() {
+  case " $* " in *" pacemaker "*) ;; *) return ;; esac
+  for unit in corosync pacemaker pcsd pcsd-ruby; do
+    [ "$(systemctl show --property=LoadState --value $unit)" = not-found ] || continue
+    ln -s /dev/null /run/systemd/system/$unit.service
+    masks="$masks /run/systemd/system/$unit.service"
+  done
 }
 
 # shellcheck disable=SC2016 # dpkg-query expands these fields.
@@ -47,6 +60,7 @@ run_apt() {
   install)
     # This finishes an installation that was interrupted.
     dpkg --force-confold --configure --pending >"$log" 2>&1 || fail
+    mask_new_cluster_units "$@"
     apt_install -- "$@"
     ;;
   esac

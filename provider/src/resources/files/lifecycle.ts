@@ -81,6 +81,7 @@ function hasUnfinishedWork({ pendingNodes, drift }: FilesOutputs) {
  * @throws PacemakerError if a check fails on a node.
  */
 async function preflightFiles(session: ClusterSession, declared: DeclaredFiles, isNew: boolean): Promise<void> {
+  if (declared.checksInRollout && session.pulumi.engine?.isUpdating()) return;
   const rolloutPlan = await planRollout(declared);
   const { open: outdated } = buildNodeRollouts(declared, rolloutPlan);
   await checkRollout(declared, outdated);
@@ -148,7 +149,11 @@ async function rollOutFiles(
 ): Promise<Applied<FilesOutputs>> {
   const rolloutPlan = await planRollout(declared);
   const { open: outdated, done: upToDate } = buildNodeRollouts(declared, rolloutPlan);
-  if (previous && !declared.session.pulumi.previewWasShown()) warnOfDiscardedContent(declared, rolloutPlan, previous);
+  const { pulumi } = declared.session;
+  if (!pulumi.previewWasShown()) {
+    if (previous) warnOfDiscardedContent(declared, rolloutPlan, previous);
+    else if (declared.checksInRollout && pulumi.engine) reportPlannedChanges(declared, rolloutPlan, undefined);
+  }
   warnOfSecretFiles(declared, rolloutPlan);
   const behind = await findNodesLeftBehind(declared, rolloutPlan, previous?.pendingNodes ?? []);
   const previouslyLost = previous ? findNodesLostBeforeCleanup(rolloutPlan.nodes, previous) : [];

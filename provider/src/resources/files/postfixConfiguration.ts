@@ -170,8 +170,9 @@ export const postfixConfiguration: ResourceType = define<PostfixConfigurationOut
 
 const postconf = "/usr/sbin/postconf";
 
-/** Lists the lookup table types that Postfix supports, using a temporary main.cf. */
+/** Lists the lookup table types that Postfix supports, using a temporary main.cf. Postfix would wait for a new one. */
 const listTableTypesScript = `folder=$(mktemp -d) && echo inet_interfaces=loopback-only >"$folder/main.cf" || exit
+touch -d @0 "$folder/main.cf"
 ${postconf} -c "$folder" -m; code=$?; rm -r "$folder"; exit "$code"`;
 
 /** Returns the command that prints the parameters which Postfix reads only when it starts. */
@@ -239,6 +240,10 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     resource: resourceId,
     fileSet: { key: `postfixConfiguration-${resourceId}`, readers: readersOfFiles(service, [main]) },
     isFromUser: true,
+    checksInRollout: true,
+    isUnused: (nodes) =>
+      service !== undefined &&
+      nodes.every(({ at }) => !at.resources.some(({ id }) => id === service) && !isServing(session, inputs, at)),
     perNode: perNodeParameters(postfix.main),
     active: address ?? service,
     look: {

@@ -16,6 +16,8 @@ export interface DeclaredFiles extends Rollout, RecordedFiles {
   readonly active: string | undefined;
   /** Whether neither a check nor a restart shows that a service can start with the files. */
   readonly isUnproven?: boolean;
+  /** Whether an update has no preflight check, because nothing is touched before the rollout makes the same checks. */
+  readonly checksInRollout?: boolean;
   /** What to read from each node before planning. */
   readonly look: FileInspectionRequest;
   /**

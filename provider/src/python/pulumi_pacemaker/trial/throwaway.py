@@ -85,6 +85,8 @@ class ThrowawayPostfix:
         else:
             overrides["data_directory"] = scratch + "/data"
         postconf(scratch, "-e", *(f"{name}={value}" for name, value in overrides.items()))
+        # Postfix waits until a main.cf that was just written is a second old.
+        os.utime(scratch + "/main.cf", (0, 0))
         self.make_directories()
         self.copy_named_files(self.settings["queue_directory"], scratch + "/queue")
         self.copy_named_files(self.settings["data_directory"], scratch + "/data")
