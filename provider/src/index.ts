@@ -3,6 +3,7 @@ export type {
   DkimDomainArgs,
   DnsRecord,
   InboundDomainArgs,
+  RecipientTableArgs,
   MailRelayArgs,
   RelayConnectionArgs,
   SmarthostArgs,

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { lockPath } from "../../provider/src/files/lock";
 import type { Exec } from "../../provider/src/ssh/exec";
 
 export const execLocally: Exec = async ([program, ...words], { stdin } = {}) => {
@@ -36,7 +37,8 @@ export function localNode(name: string): LocalNode {
   const root = realpathSync(mkdtempSync(join(tmpdir(), "pacemaker-node-")));
   const folders = ["/srv/app", "/var/backups", "/var/lib", "/etc/systemd/system"];
   for (const folder of folders) mkdirSync(root + folder, { recursive: true });
-  const inRoot = folders.reduce((exec, folder) => redirected(exec, root + folder, folder), execLocally);
+  const withLock = redirected(execLocally, join(root, "lock"), lockPath);
+  const inRoot = folders.reduce((exec, folder) => redirected(exec, root + folder, folder), withLock);
   return {
     async exec(argv, options) {
       const result = await inRoot(argv, options);

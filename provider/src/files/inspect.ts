@@ -7,6 +7,7 @@ import { isStrayOf, parseStatus, type ClusterStatus, type ResourceStatus } from 
 import { asPacemakerError, noUsableHostError, type NodeClient } from "../cluster/nodes/nodeSet";
 import { findMaintenanceHold, findUnmanagedResources, type OperatorHold } from "../diagnosis/explain";
 import { inspectFiles, type FileInspection, type FileInspectionRequest, type FileScriptTarget } from "./script";
+import type { NodeLocks } from "./lock";
 import { onEachHost } from "../cluster/nodes/onEach";
 
 /** A reachable node, with the state of its files and the cluster's view of its resources. */
@@ -59,6 +60,7 @@ const hostDownErrorKinds = ["connect", "timeout"];
  * unreachable. A reachable node on which Pacemaker is stopped is included like any other.
  *
  * @param activeResource the resource whose node is sorted last
+ * @param locks takes the lock of each node with the same command
  * @throws PacemakerError if no host answers, or if a node that the cluster reports as online does not.
  */
 export async function inspectFilesOnAllNodes(
@@ -66,8 +68,9 @@ export async function inspectFilesOnAllNodes(
   resource: string,
   activeResource: string | undefined,
   request: FileInspectionRequest,
+  locks?: NodeLocks,
 ): Promise<ClusterFileInspection> {
-  const { answered: allAnswers, lost } = await inspectAllHosts(session, resource, request);
+  const { answered: allAnswers, lost } = await inspectAllHosts(session, resource, request, locks);
   // The connection may list several addresses of one node, one per network. Keep only the first.
   const answered = allAnswers.filter(
     ({ looked: { node } }, index) =>
@@ -142,6 +145,7 @@ async function inspectAllHosts(
   session: NodeClient,
   resource: string,
   request: FileInspectionRequest,
+  locks: NodeLocks | undefined,
 ): Promise<{ answered: InspectedHost[]; lost: FailedHost[] }> {
   const { hosts } = session.connection;
   const answered: InspectedHost[] = [];
@@ -155,8 +159,9 @@ async function inspectAllHosts(
     try {
       const host = await session.nodes.open(session.connection, address);
       const node = await session.nodes.names.get(address)?.catch(() => undefined);
-      const target = { host, user: userOf(session.connection), resource, node };
+      const target = { host, user: userOf(session.connection), resource, node, lock: locks?.lock };
       const inspection = await inspectFiles(target, request);
+      locks?.record(target, inspection);
       answered.push({ address, who: target, looked: inspection });
       lost.delete(address);
     } catch (error) {

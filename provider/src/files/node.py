@@ -5,17 +5,28 @@ line of JSON goes out. Names beside a file: ".NAME.ID.new" is staged, ".NAME.ID.
 ".NAME.ID.none" says that there was none; the latter two mean that a rollout has not come to its end.
 """
 
-import contextlib, ctypes, errno, grp, hashlib, json, math, os, pwd, re, select, shutil, signal, socket, stat, subprocess, sys, tempfile, time
+import contextlib, ctypes, errno, fcntl, grp, hashlib, io, json, math, os, pwd, re, select, shutil, signal, socket, stat, subprocess, sys, tempfile, time, zlib
 
 # Where the copies for checks are made: in memory on any node with systemd, gone with the next boot.
 staging_folder = "/run" if os.access("/run", os.W_OK) else tempfile.gettempdir()
+# Where uploads wait, and where the copy is made if the new files have more than this many bytes.
+disk_folder, most_in_memory = "/var/tmp", 4 << 20
+# A larger file is copied only if it changes, and is not read for its digest while it has its stamp.
+large_bytes = 1 << 20
 # The most that a folder may hold that is copied for a check.
 most_files, most_bytes = 5000, 64 * 1024 * 1024
 most_words = 6000
 # Starts a line that is a message of ours: `ownWords` in model/files.ts.
 own_words = "\x1e"
+cut_word = r"(?<![^\s\"'])[^\s\"']+(?=\.\.\.)"
 # The extended attribute with the SHA-256 of what we have written. It follows the file through a rename and a rollback.
 written_attribute = "user.pulumi-pacemaker.sha256"
+# The size and the time of a large file as we have written it.
+stamp_attribute = "user.pulumi-pacemaker.stamp"
+# How a large table was built, and the SHA-256 of its source: postfix/tables.py reads it.
+built_attribute = "user.pulumi-pacemaker.built"
+# A lock that its holder has not used for so long is void.
+lock_seconds = 1800
 
 
 class Problem(Exception):
@@ -112,6 +123,17 @@ def bytes_of(text):
     return text.encode("utf-8", "surrogateescape")
 
 
+def attribute_of(handle, name):
+    try:
+        return os.getxattr(handle, name).decode("ascii", "replace")
+    except OSError:
+        return None
+
+
+def stamp_of(found):
+    return "%d %d" % (found.st_size, found.st_mtime_ns)
+
+
 def look_at(path):
     try:
         folder = parent(path)
@@ -140,16 +162,16 @@ def look_at(path):
             found = os.fstat(file.fileno())
             if is_text and found.st_size > most_bytes:
                 raise OSError(errno.EFBIG, os.strerror(errno.EFBIG), path)
+            written = attribute_of(file.fileno(), written_attribute)
+            is_as_written = written and not is_text and attribute_of(file.fileno(), stamp_attribute) == stamp_of(found)
             # A text is read in one piece. Nothing is read that was added after the file was opened.
-            for start in range(0, found.st_size, most_bytes):
-                content = file.read(min(most_bytes, found.st_size - start))
+            step = most_bytes if is_text else large_bytes
+            for start in range(0, 0 if is_as_written else found.st_size, step):
+                content = file.read(min(step, found.st_size - start))
                 digest.update(content)
-            written = None
-            with contextlib.suppress(OSError):
-                written = os.getxattr(file.fileno(), written_attribute).decode("ascii", "replace")
         seen = {
             "isUnfinished": leftover,
-            "sha256": digest.hexdigest(),
+            "sha256": written if is_as_written else digest.hexdigest(),
             "owner": owner_name(found.st_uid),
             "group": group_name(found.st_gid),
             "uid": str(found.st_uid),
@@ -202,11 +224,28 @@ def command(argv, seconds=60, umask=0o022):
     return {"code": code, "words": words}
 
 
-def secrets_of(file):
-    if int(file["mode"], 8) & 0o004 != 0:
-        return []
+def pieces_of(file):
+    """The content of a file in whole lines. If the request has none, it is that of the upload or of the node's file."""
+    if "content" in file:
+        yield bytes_of(file["content"])
+        return
+    with contextlib.ExitStack() as stack, contextlib.suppress(Problem, OSError):
+        source = file.get("source") or stack.enter_context(open_path(file["path"]))
+        source.seek(0)
+        yield from iter(lambda: source.read(large_bytes) + source.readline(), b"")
+
+
+def open_path(path):
+    folder = parent(path)
+    try:
+        return open_file(os.path.basename(path), folder, path)
+    finally:
+        os.close(folder)
+
+
+def secrets_of(piece):
     # Read in the way in which the words of a tool are, or the two would not be alike.
-    content = bytes_of(file["content"]).decode("utf-8", "replace")
+    content = piece.decode("utf-8", "replace")
     # The lines that enclose a PEM block are the same for every key, and their words occur in ordinary messages.
     content = re.sub(r"-----(BEGIN|END) [A-Z0-9 ]+-----", " ", content)
     return re.findall(r"[^\s=:,;\"'<>]{5,}", content) + re.findall(r"\S{5,}", content)
@@ -216,8 +255,15 @@ def shown(result):
     """The words of a tool may quote a file; what only some may read is not shown. Our own messages quote none."""
     if result.get("isOwn"):
         return {"code": result["code"], "words": result["words"]}
-    secret = set(word for file in request["files"] for word in secrets_of(file))
     parts = re.split("(?m)^%s(.*)" % own_words, result["words"])
+    quoted = "\n".join(parts[::2]).strip().lower()
+    cut = tuple(word.lower() for word in re.findall(cut_word, quoted))
+    files = [file for file in request["files"] if quoted and not int(file["mode"], 8) & 0o004]
+    # A table has millions of words, so only those are kept that the text may have.
+    secret = set(
+        word for file in files for piece in pieces_of(file) for word in set(secrets_of(piece))
+        if word.lower() in quoted or word.lower().startswith(cut)
+    )
     parts[::2] = [censored(part, secret) for part in parts[::2]]
     return {"code": result["code"], "words": "".join(parts)[-most_words:]}
 
@@ -229,7 +275,7 @@ def censored(text, secret):
     for word in secret:
         if word.lower() in lower:
             spans += [found.span() for found in re.finditer(re.escape(word), text, re.IGNORECASE)]
-    for found in re.finditer(r"(?<![^\s\"'])[^\s\"']+(?=\.\.\.)", text):
+    for found in re.finditer(cut_word, text):
         if any(word.startswith(found.group()) for word in secret):
             spans.append(found.span())
     result, end = "", 0
@@ -240,19 +286,29 @@ def censored(text, secret):
     return result + text[end:]
 
 
-def make(name, folder, content, uid, gid, mode, is_marked=False):
-    """Makes a file that nobody has read before it is its owner's: it is empty until then."""
+def make(name, folder, content, uid, gid, mode, marks=None, is_copy=False):
+    """Makes a file that nobody has read before it is its owner's: it is empty until then.
+
+    The content is bytes or an open file. With `marks`, it gets these extended attributes, and its digest as one more.
+    """
+    source = io.BytesIO(content) if isinstance(content, bytes) else content
+    source.seek(0)
     handle = os.open(name, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW, 0o600, dir_fd=folder)
     with os.fdopen(handle, "wb") as file:
-        if is_marked:
+        if marks is not None:
             with contextlib.suppress(OSError):
-                os.setxattr(handle, written_attribute, hashlib.sha256(content).hexdigest().encode())
+                for attribute, value in [(written_attribute, digest_of(source).hex())] + list(marks.items()):
+                    os.setxattr(handle, attribute, value.encode())
         if (uid, gid) != (os.geteuid(), os.getegid()):
             os.fchown(file.fileno(), uid, gid)
         os.fchmod(file.fileno(), mode)
-        file.write(content)
+        shutil.copyfileobj(source, file, large_bytes)
         file.flush()
-        os.fsync(file.fileno())
+        if marks is not None and file.tell() > large_bytes:
+            with contextlib.suppress(OSError):
+                os.setxattr(handle, stamp_attribute, stamp_of(os.fstat(handle)).encode())
+        if not is_copy:
+            os.fsync(file.fileno())
 
 
 def placeholders(argv):
@@ -272,10 +328,14 @@ def on_copy(argv, root):
 def copy_folder(path, root):
     """Opens each name once and within its open folder, because another user may put a link in its place meanwhile."""
     count = size = 0
+    managed = request.get("all", [])
+    ours = set(managed + [os.path.join(os.path.dirname(one), beside(one, ending)) for one in managed for ending in ("old", "new")])
 
     def copy(name, folder, target):
         nonlocal count, size
         found = os.lstat(name, dir_fd=folder)
+        if target[len(root):] in ours and found.st_size > large_bytes:
+            return
         count += not stat.S_ISDIR(found.st_mode)
         if count > most_files:
             raise Problem("too-large", path)
@@ -289,7 +349,7 @@ def copy_folder(path, root):
                 size += found.st_size
                 if size > most_bytes:
                     raise Problem("too-large", path)
-                make(target, None, file.read(found.st_size), found.st_uid, found.st_gid, stat.S_IMODE(found.st_mode))
+                make(target, None, file.read(found.st_size), found.st_uid, found.st_gid, stat.S_IMODE(found.st_mode), is_copy=True)
             os.utime(target, (found.st_atime, found.st_mtime))
 
     def copy_entries(folder, target):
@@ -350,24 +410,29 @@ def make_folders(root, path):
             os.chmod(root + so_far, stat.S_IMODE(found.st_mode) if found else 0o755)
 
 
-def try_out(root):
+def try_out(root, stack):
     """Lays the files out as they will be, builds what is made from them, and has the checks look at that."""
     commands = [argv for argv in request["checks"] + request["reports"] + [one["argv"] for one in request["builds"]]]
     # An outer folder holds the inner ones.
-    for path in sorted(set(path for argv in commands for path in placeholders(argv))):
+    named = sorted(set(path for argv in commands for path in placeholders(argv)))
+    for path in named:
         if os.path.isdir(path) and not os.path.isdir(root + path):
             copy_folder(path, root)
     files = []
     for file in request["files"]:
         path = file["path"]
         uid, gid = owner_id(path, file["owner"]), group_id(path, file["group"])
+        content = bytes_of(file["content"]) if "content" in file else file.get("source")
+        if content is None and path not in request["paths"] + named:
+            continue
+        if content is None:
+            content = stack.enter_context(open_path(path))
         make_folders(root, os.path.dirname(path))
         remove(root + path, None)
-        content = bytes_of(file["content"])
-        make(root + path, None, content, uid, gid, int(file["mode"], 8))
+        make(root + path, None, content, uid, gid, int(file["mode"], 8), is_copy=True)
         # Postfix waits until a file that was just written is a second old.
         os.utime(root + path, (time.time() - 5,) * 2)
-        files.append((path, content, uid, gid, int(file["mode"], 8)))
+        files.append((path, content, uid, gid, int(file["mode"], 8), {}))
     for one in request["builds"]:
         make_folders(root, os.path.dirname(one["makes"]))
         remove(root + one["makes"], None)
@@ -376,20 +441,16 @@ def try_out(root):
     failed = []
     for one in request["builds"]:
         path = one["makes"]
-        result = command(on_copy(one["argv"], root), umask=0o077)
+        result = command(on_copy(one["argv"], root), seconds=60 + request.get("extraSeconds", 0), umask=0o077)
         if result["code"] != 0 or not os.path.isfile(root + path):
             failed.append(dict(shown(result), argv=one["argv"]))
             continue
         uid, gid = owner_id(path, one["owner"]), group_id(path, one["group"])
-        folder = parent(root + path)
-        try:
-            file = open_file(os.path.basename(path), folder, path)
-        finally:
-            os.close(folder)
-        with file:
-            os.fchown(file.fileno(), uid, gid)
-            os.fchmod(file.fileno(), int(one["mode"], 8))
-            files.append((path, file.read(), uid, gid, int(one["mode"], 8)))
+        file = stack.enter_context(open_path(root + path))
+        os.fchown(file.fileno(), uid, gid)
+        os.fchmod(file.fileno(), int(one["mode"], 8))
+        marks = {built_attribute: one["origin"]} if "origin" in one else {}
+        files.append((path, file, uid, gid, int(one["mode"], 8), marks))
     # What a check says of the whole tells more than a build that it made fail.
     checked = [(argv, command(on_copy(argv, root))) for argv in request["checks"]]
     failed = [dict(shown(result), argv=argv) for argv, result in checked if result["code"] != 0] or failed
@@ -418,9 +479,7 @@ def probe():
 def censor():
     """Runs a command whose output may quote the declared files, or the files that they have replaced."""
     backups = [os.path.join(os.path.dirname(file["path"]), beside(file["path"], "old")) for file in request["files"]]
-    request["texts"] = backups
-    for seen in [look_at(path) for path in backups if os.path.lexists(path)]:
-        request["files"].append({"mode": seen["mode"], "content": seen["text"]})
+    request["files"] += [{"path": path, "mode": look_at(path)["mode"]} for path in backups if os.path.lexists(path)]
     return shown(command(request["argv"]))
 
 
@@ -430,14 +489,14 @@ def system_call(name, *arguments):
 
 
 @contextlib.contextmanager
-def folder_for_copies():
+def folder_for_copies(place):
     """The folder that stands for "/" in a check. A check may give up root's rights, and must then still reach it.
 
     It lies in a folder that only root can enter. In a mount namespace for us and our commands, one that anybody can pass
     covers that. On a node that permits no namespaces, the outer folder is opened instead.
     """
     new_namespace, bind, recursive, slave, detach = 0x20000, 0x1000, 0x4000, 0x80000, 2
-    outer = tempfile.mkdtemp(prefix="pulumi-pacemaker-", dir=staging_folder)
+    outer = tempfile.mkdtemp(prefix="pulumi-pacemaker-", dir=place)
     root, cover, mounts = outer + "/copy", outer + "/cover", []
 
     def mount(source, target, flags):
@@ -462,24 +521,70 @@ def folder_for_copies():
         shutil.rmtree(outer, ignore_errors=True)
 
 
+def open_upload(path):
+    """Another user could make a file of that name, once ours is gone."""
+    file = os.fdopen(os.open(path, os.O_RDWR | os.O_NOFOLLOW | os.O_NONBLOCK), "r+b")
+    found = os.fstat(file.fileno())
+    if found.st_uid != os.geteuid() or found.st_nlink != 1:
+        raise Problem("changed", path)
+    return file
+
+
+def upload():
+    """Adds compressed pieces to a file that only we can read, which the first request makes. `stage` removes it."""
+    prefix, path = "pulumi-pacemaker-upload-", request.get("upload")
+    if not path:
+        # A run that was killed has left these.
+        for entry in os.scandir(disk_folder):
+            with contextlib.suppress(OSError):
+                if entry.name.startswith(prefix) and entry.stat(follow_symlinks=False).st_mtime < time.time() - lock_seconds:
+                    os.unlink(entry.path)
+        handle, path = tempfile.mkstemp(prefix=prefix, dir=disk_folder)
+        os.close(handle)
+    try:
+        with open_upload(path) as file:
+            file.seek(request["offset"])
+            for piece in request["pieces"]:
+                file.write(zlib.decompress(base64.b64decode(piece)))
+            return {"upload": path, "offset": file.tell()}
+    except OSError:
+        remove(path, None)
+        raise
+
+
+def take_uploads(stack):
+    """Opens each upload as the `source` of its file, and removes its name. Returns the size of all new content."""
+    uploaded = [file for file in request["files"] if "upload" in file]
+    for file in uploaded:
+        file["source"] = stack.enter_context(open_upload(file["upload"]))
+        os.unlink(file["upload"])
+    for file in uploaded:
+        if digest_of(file["source"]).hex() != file["digest"]:
+            raise Problem("changed", file["path"])
+    return sum(os.fstat(file["source"].fileno()).st_size for file in uploaded)
+
+
 def stage():
-    for file in request["files"] + [{"path": one["makes"]} for one in request["builds"]]:
-        look_at(file["path"])
-    with folder_for_copies() as root:
-        files, failed, reports = try_out(root)
+    with contextlib.ExitStack() as stack:
+        size = take_uploads(stack)
+        for file in request["files"] + [{"path": one["makes"]} for one in request["builds"]]:
+            look_at(file["path"])
+        size += sum(os.path.getsize(one["from"]) for one in request["builds"] if os.path.isfile(one["from"]))
+        root = stack.enter_context(folder_for_copies(disk_folder if size > most_in_memory else staging_folder))
+        files, failed, reports = try_out(root, stack)
         answer = {"failed": [without_root(one, root) for one in failed], "reports": [without_root(one, root) for one in reports]}
         if not failed and request.get("trial"):
             answer["findings"] = findings_of(filled(request["trial"], root), 130)["findings"]
         if failed or request["isTrial"]:
             return answer
         create_folders()
-        for path, content, uid, gid, mode in files:
+        for path, content, uid, gid, mode, marks in files:
             if path not in request["paths"]:
                 continue
             folder = parent(path)
             try:
                 remove(beside(path, "new"), folder)
-                make(beside(path, "new"), folder, content, uid, gid, mode, is_marked=True)
+                make(beside(path, "new"), folder, content, uid, gid, mode, marks)
             except BaseException:
                 remove(beside(path, "new"), folder)
                 raise
@@ -550,12 +655,7 @@ def preserve():
             raise OSError(errno.EPERM, "it belongs to another user")
         os.chmod(store, 0o700)
         for path in request["paths"]:
-            folder = parent(path)
-            try:
-                source = open_file(os.path.basename(path), folder, path)
-            finally:
-                os.close(folder)
-            with source:
+            with open_path(path) as source:
                 copies[path] = earlier_copy(store, path, digest_of(source))
                 if copies[path]:
                     continue
@@ -789,9 +889,9 @@ def tell_hold(hold, line):
 def activated():
     failed = []
     for argv in request["activate"]:
-        result = shown(command(argv, seconds=request["activateSeconds"]))
+        result = command(argv, seconds=request["activateSeconds"])
         if result["code"] != 0:
-            failed.append(dict(result, argv=argv))
+            failed.append(dict(shown(result), argv=argv))
             break
     return {"failed": failed}
 
@@ -825,10 +925,8 @@ def revert():
 
 def hide_old(paths):
     """What reads the old files again may quote them. What was built holds the words of its source."""
-    request["texts"] = [file["path"] for file in request["files"] if file["path"] in paths]
-    for path in request["texts"]:
-        seen = look_at(path)
-        request["files"].append({"path": path, "mode": seen["mode"], "content": seen["text"]})
+    restored = [file["path"] for file in request["files"] if file["path"] in paths]
+    request["files"] += [{"path": path, "mode": look_at(path)["mode"]} for path in restored]
 
 
 def clear(paths, *endings):
@@ -849,6 +947,49 @@ def unstage():
 def finish():
     remove_undo()
     return clear(request["paths"], "old", "none", "new")
+
+
+def status_of(pid):
+    """The name, the parent and the start time of a process."""
+    with open("/proc/%s/stat" % pid, errors="replace") as file:
+        name, _, rest = file.read().partition("(")[2].rpartition(")")
+    return name, rest.split()[1], rest.split()[19]
+
+
+def own_connection():
+    """The process id and the start time of the sshd that serves us. It ends with the run's connection."""
+    pid = os.getppid()
+    with contextlib.suppress(OSError):
+        while True:
+            name, above, start = status_of(pid)
+            if name.startswith("sshd"):
+                return [pid, start]
+            pid = above
+    return None
+
+
+def is_connected(connection):
+    try:
+        return not connection or status_of(connection[0])[2] == connection[1]
+    except OSError:
+        return False
+
+
+def take_lock():
+    """Takes, renews or releases the lock of lock.ts. Returns who else has it. A full /run must not block a repair."""
+    lock = request["lock"]
+    with contextlib.suppress(OSError), open(lock["path"], "a+") as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        file.seek(0)
+        with contextlib.suppress(ValueError):
+            held = json.load(file)
+            is_recent = os.fstat(file.fileno()).st_mtime > time.time() - lock_seconds
+            if held["token"] != lock["token"] and is_recent and is_connected(held["connection"]):
+                return held["holder"]
+        file.truncate(0)
+        if request["do"] != "unlock":
+            file.write(json.dumps(dict(lock, connection=own_connection())))
+    return None
 
 
 def look():
@@ -880,7 +1021,12 @@ def look():
 
 def run():
     try:
-        return {"look": look, "stage": stage, "commit": commit, "revert": revert, "unstage": unstage, "finish": finish, "delete": delete, "preserve": preserve, "probe": probe, "censor": censor}[request["do"]]()
+        holder = request.get("lock") and take_lock()
+        if request["do"] in ("look", "lock", "unlock"):
+            return dict(look() if request["do"] == "look" else {}, **({"lockedBy": holder} if holder else {}))
+        if holder:
+            raise Problem("locked", request["lock"]["path"], holder)
+        return {"upload": upload, "stage": stage, "commit": commit, "revert": revert, "unstage": unstage, "finish": finish, "delete": delete, "preserve": preserve, "probe": probe, "censor": censor}[request["do"]]()
     except Problem as problem:
         return {"problems": [problem.told]}
     except OSError as error:

@@ -23,6 +23,7 @@ import {
 import { recoverServices } from "./serviceRecovery";
 import { assertServicesKeepRunning, beginWatch, describeBrokenServices, type WatchedNode } from "./serviceWatch";
 import { recordServiceBaseline, formatBlockingFindings, warnOfFindings, type Trial } from "./trial";
+import { filesForCensoring, sendFiles } from "./transfer";
 import { formatArgvForMessage } from "../ssh/command";
 
 /** The steps that make the service on a node use its new files. */
@@ -82,6 +83,11 @@ export interface Rollout {
   readonly beforeCommit?: () => Promise<void>;
   /** Whether nothing in the cluster uses the files yet, so that all nodes get them at once. */
   readonly isUnused?: (nodes: readonly NodeRollout[]) => boolean;
+  /**
+   * Whether a node replaces only data that the builds, the checks of single files and the trial cover. `checks` is then
+   * skipped there. If that holds for all nodes, they get the files at once, so that none is behind for a while.
+   */
+  readonly isDataOnly?: (node: NodeRollout) => boolean;
   /** If it is set, the resources of this cluster must keep running after each activation. A rollback recovers them. */
   readonly watchedCluster?: ClusterReader | undefined;
   /** Commands that run on the staged copy, and whose output is passed to `accept` and `activation`. */
@@ -162,7 +168,7 @@ export async function rollOut(
       trial && activation.isServing ? await recordServiceBaseline(resource, trial, node) : undefined;
     updated.push(updatedNode);
     const failed = await commitFiles(node.at.target, node.at.node, {
-      files: node.files,
+      files: filesForCensoring(node.files),
       seen: inspectedDigests(node),
       temporary: temporaryLines ? { lines: temporaryLines, texts: inspectedTexts(node) } : undefined,
       paths: node.paths,
@@ -189,7 +195,8 @@ export async function rollOut(
     if (watched) await assertServicesKeepRunning(watchedCluster, watched);
   };
   await observer?.begin();
-  for (const wave of rollout.isUnused?.(nodes) ? [nodes] : nodes.map((node) => [node])) {
+  const isAtOnce = rollout.isUnused?.(nodes) || replacesDataOnly(rollout, nodes);
+  for (const wave of isAtOnce ? [nodes] : nodes.map((node) => [node])) {
     const failure = (await Promise.allSettled(wave.map(update))).find((outcome) => outcome.status === "rejected");
     if (failure) {
       const remaining = nodes.filter((node) => !updated.some((one) => one.node === node));
@@ -207,6 +214,9 @@ export async function rollOut(
   const finished = await Promise.allSettled(nodes.map(({ at, all }) => finishFiles(at.target, all)));
   return nodes.flatMap(({ at }, index) => (finished[index]!.status === "rejected" ? [at.node] : []));
 }
+
+export const replacesDataOnly = ({ isDataOnly }: Rollout, nodes: readonly NodeRollout[]): boolean =>
+  isDataOnly !== undefined && nodes.every(isDataOnly);
 
 /** Returns the paths that the commit or the rollback may replace on a node. */
 export const pathsAtStake = ({ at, paths, all }: NodeRollout): string[] =>
@@ -286,24 +296,26 @@ interface UpdatedNode {
  * @param isTrial whether to run only the checks, without leaving staged files
  */
 async function stageOnAllNodes(
-  { resource, folders, checks, view, trial, reports = [] }: Rollout,
+  { resource, folders, checks, view, trial, isDataOnly, reports = [] }: Rollout,
   nodes: readonly NodeRollout[],
   isTrial: boolean,
 ): Promise<ReadonlyMap<NodeRollout, readonly CommandReport[]>> {
   const outcomes = await Promise.allSettled(
-    nodes.map(({ at, files, paths, builds, fileChecks = [] }) =>
-      stageFiles(at.target, at.node, {
-        files,
+    nodes.map(async (node) => {
+      const { at, paths, all, builds, fileChecks = [] } = node;
+      return stageFiles(at.target, at.node, {
+        ...(await sendFiles(node)),
         paths,
+        all,
         folders,
         builds,
         reports,
         isTrial,
-        checks: [...fileChecks, ...checks],
+        checks: [...fileChecks, ...(isDataOnly?.(node) ? [] : checks)],
         view: view?.(paths, builds),
         trial: trial?.staged(at, isTrial),
-      }),
-    ),
+      });
+    }),
   );
   const reportsByNode = new Map<NodeRollout, readonly CommandReport[]>();
   const nodeFailures: string[] = [];
@@ -361,7 +373,7 @@ async function rollBack(
       try {
         const { activation, byCluster } = updatedNode;
         const failed = await revertFiles(node.at.target, node.at.node, {
-          files: node.files,
+          files: filesForCensoring(node.files),
           paths: node.all,
           activate: [...activation.argv, ...(activation.onReturn ?? [])],
           hold: activation.hold,

@@ -59,6 +59,23 @@ export interface FileInspection {
   readonly files: Readonly<Record<string, ObservedFile>>;
   readonly problems: readonly FileProblem[];
   readonly reports: readonly CommandReport[];
+  /** Who has the node's lock, if the target has a lock and could not take it. */
+  readonly lockedBy?: string;
+}
+
+/** A declared file as a node gets it. Without a content and an upload, the node has that content at the path. */
+export interface SentFile extends Pick<DesiredFile, "path" | "owner" | "group" | "mode" | "digest"> {
+  readonly content?: string;
+  /** The path that `uploadPieces` has returned. */
+  readonly upload?: string;
+}
+
+/** With a lock, each request takes or renews it first. See lock.ts. */
+export interface NodeLock {
+  readonly path: string;
+  readonly token: string;
+  /** Names the run to one that waits. */
+  readonly holder: string;
 }
 
 export interface FileInspectionRequest {
@@ -83,7 +100,11 @@ export interface StagedView {
 }
 
 export interface StageRequest {
-  readonly files: readonly DesiredFile[];
+  readonly files: readonly SentFile[];
+  /** Every path that the resource manages. A large one is left out of the copy, unless it changes or a command names it. */
+  readonly all?: readonly string[];
+  /** What large files add to the time limits. */
+  readonly extraSeconds?: number;
   /** The paths to replace. Each new file is written next to the existing one, under a temporary name. */
   readonly paths: readonly string[];
   /** Folders that are created if they are missing. */
@@ -106,7 +127,7 @@ export interface StageResponse {
 
 export interface ActivateRequest {
   /** The declared files. Words from those that are not world-readable are masked in the output of a failed command. */
-  readonly files: readonly DesiredFile[];
+  readonly files: readonly SentFile[];
   readonly paths: readonly string[];
   readonly activate: readonly (readonly string[])[];
   /**
@@ -165,6 +186,7 @@ export interface FileScriptTarget {
   readonly resource: string;
   /** The host's node name in Pacemaker, if an earlier `crm_node --name` has returned it. */
   readonly node?: string | undefined;
+  readonly lock?: NodeLock | undefined;
   /** The path of the interpreter that sudo runs. It is looked up on first use. */
   python?: string;
 }
@@ -203,10 +225,37 @@ export async function stageFiles(
     target,
     { do: "stage", ...request },
     request.isTrial,
-    250,
+    250 + (request.extraSeconds ?? 0),
   );
   assertNoFileProblems(target.resource, [{ node, problems: response.problems ?? [] }]);
   return response;
+}
+
+/** A file on a node that is being uploaded, and how many bytes it has. */
+export interface Upload {
+  readonly upload?: string;
+  readonly offset: number;
+}
+
+/** Adds pieces, each compressed by zlib and in base64, to an upload. The first call makes its file. */
+export async function uploadPieces(
+  target: FileScriptTarget,
+  node: string,
+  request: Upload & { readonly pieces: readonly string[] },
+): Promise<Required<Upload>> {
+  const response = await runFileScript<Required<Upload> & ProblemResponse>(
+    target,
+    { do: "upload", ...request },
+    true,
+    120,
+  );
+  assertNoFileProblems(target.resource, [{ node, problems: response.problems ?? [] }]);
+  return response;
+}
+
+/** Takes or releases the lock of the target. Returns who else has it. */
+export async function changeLock(target: FileScriptTarget, action: "lock" | "unlock"): Promise<string | undefined> {
+  return (await runFileScript<Pick<FileInspection, "lockedBy">>(target, { do: action }, true, 30)).lockedBy;
 }
 
 /** Runs the trial command that probes the running service. */
@@ -354,9 +403,9 @@ async function runFileScript<Result>(
   reads: boolean,
   timeoutSeconds: number,
 ): Promise<Result> {
-  const { host, user, resource } = target;
+  const { host, user, resource, lock } = target;
   const result = await host.exec(await resolvePythonCommand(target), {
-    stdin: buildFileScript({ ...request, id: resource, timeoutFactor: host.timeoutFactor }),
+    stdin: buildFileScript({ ...request, id: resource, lock, timeoutFactor: host.timeoutFactor }),
     rights: user === "root" ? "none" : "root",
     reads,
     timeoutSeconds,
@@ -391,7 +440,7 @@ function withPrintableOutput<Response extends ScriptResponse>(host: Host, respon
   const { reports, ...quoted } = response;
   return {
     ...response,
-    ...withPrintable(host, quoted, ["words", "lines", "detail"]),
+    ...withPrintable(host, quoted, ["words", "lines", "detail", "lockedBy"]),
     ...(reports && { reports: reports.map((one) => (one.code === 0 ? one : withPrintable(host, one, ["words"]))) }),
   };
 }
@@ -410,6 +459,7 @@ const problemFormatters: Readonly<Record<string, (problem: FileProblem) => strin
   "no-copy": ({ detail }) =>
     `it has content that this package did not write, of which no copy could be kept in ${detail}: fix this on that node`,
   changed: () => `it was modified during this operation: run this again`,
+  locked: ({ detail }) => `an update by ${detail} has taken the node over: run this again when that has ended`,
   system: ({ detail }) => `${detail}: fix this on that node`,
 };
 

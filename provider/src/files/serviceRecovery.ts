@@ -16,6 +16,7 @@ import { observeRecent, type ClusterReader } from "../cluster/cibReader";
 import { reprobeResource } from "../cluster/cleanUp";
 import { runCensored } from "./script";
 import { sampleServices } from "./serviceSample";
+import { filesForCensoring } from "./transfer";
 import type { WatchedNode } from "./serviceWatch";
 
 /** A resource that has failed or ended on a node during the rollout. */
@@ -75,7 +76,7 @@ async function repair(session: ClusterReader, { id, watched, now }: Damage): Pro
   const unit = unitOfResource(now, id);
   if (unit !== undefined) {
     const systemctl = (verb: string): Promise<unknown> =>
-      runCensored(at.target, at.node, { argv: ["systemctl", verb, "--", unit], files });
+      runCensored(at.target, at.node, { argv: ["systemctl", verb, "--", unit], files: filesForCensoring(files) });
     // After several failed starts, systemd's start limit would refuse the next one.
     await systemctl("reset-failed");
     // Pacemaker starts nothing that is unmanaged or in maintenance.

@@ -4,6 +4,7 @@ import { indent, type Warn } from "../common/reporter";
 import type { FilesNode } from "./inspect";
 import type { NodeRollout } from "./nodeRollout";
 import { probeService, type TrialFinding } from "./script";
+import { filesForCensoring } from "./transfer";
 
 export type { TrialFinding };
 
@@ -70,7 +71,7 @@ export async function recordServiceBaseline(
   { at, files }: NodeRollout,
 ): Promise<() => Promise<void>> {
   const probe = (...extraArgs: string[]) =>
-    probeService(at.target, at.node, { argv: [...trial.live, ...extraArgs], files });
+    probeService(at.target, at.node, { argv: [...trial.live, ...extraArgs], files: filesForCensoring(files) });
   const before = await probe();
   return async () => {
     const { findings } = before.state ? await probe(JSON.stringify(before.state)) : before;

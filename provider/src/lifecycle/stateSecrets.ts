@@ -47,7 +47,12 @@ export function findUnmarkedSecrets(type: ResourceType, properties: Properties, 
     const found = Object.entries(value).flatMap(([key, item]) => find(item, [...path, key]));
     return Array.isArray(value) && found.length > 0 ? [path] : found;
   };
+  // With the digest of a short table, a password in it could be guessed.
+  const digests = Object.entries(isProperties(properties.maps) ? properties.maps : {})
+    .flatMap(([name, map]) => (isProperties(map) && map.sha256 !== undefined ? [["maps", name, "sha256"]] : []))
+    .filter((path) => !isMarked(path));
   return [...type.inputNames, "before"]
     .filter((name) => !publicInputs.includes(name))
-    .flatMap((name) => find(properties[name], [name]));
+    .flatMap((name) => find(properties[name], [name]))
+    .concat(digests);
 }

@@ -14,6 +14,11 @@ export interface DesiredFile extends Permissions {
   readonly content: string;
   /** The SHA-256 that the file should have. Default: that of `content`. */
   readonly digest?: string;
+  /**
+   * For a file that is never held as a whole: reads its text from the admin host. `content` is then empty, and `digest`
+   * is set. It throws a PacemakerError if the text is not there, or no longer has that digest.
+   */
+  readonly pieces?: () => Iterable<string>;
   /** For a file with a secret: whether a default excludes other users from it, or they may read it. */
   readonly secrecy?: "closed" | "exposed";
 }
@@ -34,6 +39,8 @@ export interface FileBuild {
    * file.
    */
   readonly isAltered?: boolean;
+  /** Says how the file is generated, and from which content. The node records it, to spare a later comparison. */
+  readonly origin?: string;
 }
 
 /** A command that must succeed on a node before any file in `paths` is replaced on that node. */
@@ -85,11 +92,15 @@ export function contentDigest(content: string): string {
   return createHash("sha256").update(encodeContent(content)).digest("hex");
 }
 
+/** Returns the SHA-256 that a file should have. */
+export const digestOf = ({ digest, content }: Pick<DesiredFile, "digest" | "content">): string =>
+  digest ?? contentDigest(content);
+
 /**
  * Encodes content as the node's Python script writes it: as UTF-8, except that a lone surrogate (U+DC80 to U+DCFF)
  * stands for one byte that was not valid UTF-8 when the node read it.
  */
-function encodeContent(content: string): Buffer {
+export function encodeContent(content: string): Buffer {
   const parts = content.split(/([\uDC80-\uDCFF])/u);
   return Buffer.concat(
     parts.map((part, index) =>
@@ -114,7 +125,7 @@ export function padFileMode(mode: string): string {
  */
 export function fileDifferences(desired: DesiredFile, observed: ObservedFile | undefined): string[] {
   if (observed?.sha256 === undefined) return ["is not there"];
-  const digest = desired.digest ?? contentDigest(desired.content);
+  const digest = digestOf(desired);
   return [
     ...(observed.sha256 === digest
       ? []
@@ -146,6 +157,17 @@ export function buildDifferences(build: FileBuild, observed: ObservedFiles): str
       ? []
       : [`has the mode ${generated.mode} instead of ${padFileMode(build.mode)}`]),
   ];
+}
+
+/** The most bytes of a content that the program gives as text. Pulumi keeps it twice in the state, and in each process. */
+export const maxContentBytes = 32 << 20;
+
+/** Returns why a content is too large, as the rest of a sentence about it. */
+export function describeOversize(content: unknown): string | undefined {
+  const size = typeof content === "string" ? Buffer.byteLength(content) : 0;
+  return size > maxContentBytes
+    ? `has ${size} bytes, and the limit is ${maxContentBytes >> 20} MiB. Give a larger lookup table by its "path"`
+    : undefined;
 }
 
 /** Whether a component of this package installs the file, such as the agent of a health check. */

@@ -15,6 +15,7 @@ import { normalizePem, textForPostfix } from "./declaredText";
 import { visitTextFiles, formatOfTableType } from "./textFormats";
 import { expandMainCf, findTableUses, type TableUse } from "./tableUses";
 import { findRedirects, supportedTypes } from "./tableRedirects";
+import { startOfTable, type TableFormat } from "./tableFile";
 import { planTable } from "./desiredTable";
 
 /**
@@ -25,7 +26,9 @@ export type MainValue =
   string | number | boolean | readonly string[] | null | { readonly perNode: Readonly<Record<string, MainValue>> };
 
 export interface MapInput extends Omit<DesiredFile, "path"> {
-  readonly type?: string;
+  readonly type?: string | undefined;
+  /** For a table that is given by its path: how its text has been prepared. */
+  readonly format?: TableFormat;
 }
 
 /** The Postfix configuration that the program declares. */
@@ -100,9 +103,10 @@ export function declaredPostfixFiles(declared: DeclaredPostfix): DesiredFile[] {
   const { key, cert } = postfixFilePaths(folder);
   const rootOwnership = { owner: "root", group: "root" };
   return [
-    ...Object.entries(maps).map(([name, { content, owner, group, mode }]) => ({
+    ...Object.entries(maps).map(([name, { content, digest, pieces, owner, group, mode }]) => ({
       path: resolvePostfixPath(folder, name),
       content,
+      ...(pieces && { pieces, digest: digest! }),
       owner,
       group,
       mode,
@@ -204,7 +208,14 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
         `${resource}: ${file.path} is used in tls_server_sni_maps, where certificate paths do not work in a table that is ` +
           `built with plain postmap. Set its type to "texthash", and write "texthash:${file.path}" in main.`,
       );
-  const texts = new Map(tables.map(({ file }) => [file.path, file.content]));
+  const texts = {
+    get(path: string): string | undefined {
+      const file = tables.find((table) => table.file.path === path)?.file;
+      if (!file?.pieces) return file?.content;
+      // A refresh does not have the file, and finds the same routes on the node.
+      return node.seen[path]?.sha256 === file.digest ? undefined : startOfTable(file.pieces());
+    },
+  };
   const addedFiles = additions.needsTables
     ? refusalTables(folder, findFixedHops(expanded, nextMaster, texts, node.routes ?? {}))
     : [];

@@ -1,9 +1,12 @@
 /** Decides how each declared lookup table is written, built and checked on a node. */
-import type { FileBuild, FileCheck, DesiredFile } from "../model/files";
+import { refusedChange } from "../common/errors";
+import { digestOf, type FileBuild, type FileCheck, type DesiredFile } from "../model/files";
 import { planTableBuild, isBuiltType, checkTextTableCommand, type TableNode, type TableTool } from "./maps";
 import { hasAddressKeys, withAliasColons } from "./mapText";
+import type { TableFormat } from "./tableFile";
 import { openedType, type Redirects } from "./tableRedirects";
 import type { TableUse } from "./tableUses";
+import { formatOfTableType, formatOfUse } from "./textFormats";
 
 /** The settings of one node that decide how its lookup tables are built and checked. */
 export interface TableContext {
@@ -26,6 +29,8 @@ export interface TablePlan {
   readonly checks: readonly FileCheck[];
 }
 
+const largeLength = 256 << 10;
+
 /**
  * Decides how a declared file is written, built and checked, based on how the Postfix configuration refers to it.
  *
@@ -35,18 +40,27 @@ export interface TablePlan {
 export function planTable(
   context: TableContext,
   file: DesiredFile,
-  map: { readonly type?: string } | undefined,
+  map: { readonly type?: string | undefined; readonly format?: TableFormat } | undefined,
 ): TablePlan {
   const { resource, node, folder, defaultType } = context;
   const uses = context.uses.filter(({ path }) => path === file.path);
   const namedType = map && (map.type ?? (needsBuild(uses) ? defaultType : undefined));
   const type = namedType === undefined ? undefined : openedType(context, file.path, namedType);
-  const tool = chooseBuildTool(file, uses);
+  const givenFormat = map?.format;
+  if (givenFormat && formatOfTable(file.path, map.type, uses, () => givenFormat !== "aliases") !== givenFormat)
+    throw refusedChange(
+      `${resource}: ${file.path} is given by its path, so the program must say how Postfix reads it. Declare the ` +
+        `settings that name it on ${node.name}: ${[...new Set(uses.map(({ parameter }) => parameter))].join(", ")}.`,
+    );
+  const tool = givenFormat ? (givenFormat === "aliases" ? "postalias" : "postmap") : chooseBuildTool(file, uses);
   const build = type === undefined ? undefined : planTableBuild(resource, file, type, node, folder, tool);
+  const written = build && tool === "postalias" ? { ...file, content: withAliasColons(file.content) } : file;
+  // For a small table, the digest and the comparison with its built file cost nothing.
+  const digest = file.pieces || file.content.length > largeLength ? digestOf(written) : undefined;
   const types = [type, ...uses.map((use) => use.type)];
   return {
-    file: build && tool === "postalias" ? { ...file, content: withAliasColons(file.content) } : file,
-    build,
+    file: digest ? { ...written, digest } : written,
+    build: build && digest ? { ...build, origin: `${tool} ${type} ${digest}` } : build,
     checks: node.types
       .filter((supportedType) => types.includes(supportedType))
       .flatMap((supportedType) => planTableCheck(context, supportedType, file.path) ?? []),
@@ -84,8 +98,22 @@ export function chooseBuildTool(
   { path, content }: Pick<DesiredFile, "path" | "content">,
   uses: readonly TableUse[],
 ): TableTool {
+  return holdsAliases(path, uses, () => hasAddressKeys(content)) ? "postalias" : "postmap";
+}
+
+function holdsAliases(path: string, uses: readonly TableUse[], hasAddresses: () => boolean): boolean {
   const isUsedBy = (name: string): boolean => uses.some(({ parameter }) => parameter === name);
-  return path === "/etc/aliases" || isUsedBy("alias_database") || (isUsedBy("alias_maps") && !hasAddressKeys(content))
-    ? "postalias"
-    : "postmap";
+  return path === "/etc/aliases" || isUsedBy("alias_database") || (isUsedBy("alias_maps") && !hasAddresses());
+}
+
+/** Returns how the text of a map is prepared. `uses` are those of this map. */
+export function formatOfTable(
+  path: string,
+  type: string | undefined,
+  uses: readonly TableUse[],
+  hasAddresses: () => boolean,
+): TableFormat {
+  const format = uses.map(formatOfUse).find(Boolean) ?? formatOfTableType(type ?? "") ?? "table";
+  const isBuilt = type === undefined ? needsBuild(uses) : isBuiltType(type);
+  return isBuilt && holdsAliases(path, uses, hasAddresses) ? "aliases" : format;
 }

@@ -44,7 +44,7 @@ export function parseRoutes(outputs: readonly { readonly words: string }[]): Rou
 export function findFixedHops(
   main: ReadonlyMap<string, string>,
   master: string,
-  declared: ReadonlyMap<string, string>,
+  declared: Pick<ReadonlyMap<string, string>, "get">,
   onNode: RoutesOnNode,
 ): FixedHop[] {
   const options = [...parseMasterCf(master).values()].flatMap((line) => [...parseServiceOverrides(line)]);

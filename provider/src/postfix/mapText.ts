@@ -8,6 +8,9 @@ import type { TextFormat } from "./textFormats";
 /** Postfix skips blank lines and comments, whatever their indentation. */
 const isBlankOrComment = (line: string): boolean => /^[ \t\r]*(#|$)/.test(line);
 
+/** Most tables have none of these, and a table can have millions of lines. */
+const unusualSeparator = /[^\t\n -~\r]|\r(?!\n)/;
+
 const indentationOf = (line: string): string => /^[ \t]*/.exec(line)?.[0] ?? "";
 
 function commonPrefix(a: string, b: string): string {
@@ -21,6 +24,7 @@ function commonPrefix(a: string, b: string): string {
  * Postfix reads an indented line as a continuation.
  */
 export function normalizeMapText(content: string, format: TextFormat = "table"): string {
+  if (!unusualSeparator.test(content) && /^[^\s#]/m.test(content)) return content;
   // The entries are told from their continuation lines only once the shared indentation is gone.
   return withPlainSeparators(withoutCommonIndentation(withPlainLines(content, format)), format);
 }

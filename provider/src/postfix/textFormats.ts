@@ -103,6 +103,7 @@ function findNestedUses(text: string, format: TextFormat): TextUse[] {
   if (format === "text") return [];
   // The `domain` of an LDAP or SQL table is a list.
   if (format === "settings") return findListUses(parseMainCf(text).get("domain") ?? "");
+  if (format !== "list" && !/:include:/i.test(text)) return [];
   const entries = text.replace(/(?<=^|\n)[ \t]*#[^\n]*/g, "");
   if (format === "list") return findListUses(entries);
   // Any other path in a value is a mailbox, a program or a certificate.

@@ -2,7 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { resourceClass, type CommonOutputs } from "./resource";
 import type { ConnectionArgs } from "./connection";
 import type { GateArgs } from "./disruption";
-import { secretContents, type SynchronizedFileArgs } from "./secretFiles";
+import { assertContentSizes, secretContents, type SynchronizedFileArgs } from "./secretFiles";
 import { filesTraits } from "../manifest/traits";
 import { isCertificateOnly } from "../common/certificateOnly";
 
@@ -19,9 +19,15 @@ export type PostfixSetting = PostfixValue | { perNode: Record<string, PostfixVal
 export interface PostfixMapArgs {
   /**
    * The lines of the table. Indentation that all entries share is removed. An alias may have a colon after its name or
-   * not. A line that Postfix would drop is refused. Marked as a secret and encrypted in Pulumi's state.
+   * not. A line that Postfix would drop is refused. Marked as a secret and encrypted in Pulumi's state. At most 32 MiB.
+   * A table needs either this or `path`.
    */
-  content: pulumi.Input<string>;
+  content?: pulumi.Input<string | undefined>;
+  /**
+   * The file on the admin host that has the lines, relative to the project's folder. The state then has only a digest,
+   * and a large table is much faster. At most 256 MiB, in UTF-8, or in UTF-16 with a byte order mark.
+   */
+  path?: pulumi.Input<string | undefined>;
   /**
    * The type of the table, such as "lmdb" or "regexp". Default: the node's own `default_database_type`, unless the
    * configuration only reads the file as text.
@@ -156,6 +162,7 @@ export class PostfixConfiguration extends resourceClass<
 >({
   type: "PostfixConfiguration",
   traits: filesTraits,
+  validateArgs: assertContentSizes,
   outputs: { pendingNodes: null, unlistedNodes: null, drift: null },
   secrets: (name) =>
     name === "maps" || name === "files"

@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { resourceClass, type CommonOutputs } from "./resource";
-import { secretContents, type SynchronizedFileArgs } from "./secretFiles";
+import { assertContentSizes, secretContents, type SynchronizedFileArgs } from "./secretFiles";
 import type { ConnectionArgs } from "./connection";
 import type { GateArgs } from "./disruption";
 import { filesTraits } from "../manifest/traits";
@@ -91,6 +91,7 @@ export interface SynchronizedFilesOutputs {
 export class SynchronizedFiles extends resourceClass<SynchronizedFilesArgs, CommonOutputs & SynchronizedFilesOutputs>({
   type: "SynchronizedFiles",
   traits: filesTraits,
+  validateArgs: assertContentSizes,
   outputs: { pendingNodes: null, unlistedNodes: null, drift: null },
   secrets: (name) => (name === "files" ? secretContents : undefined),
 }) {}

@@ -166,14 +166,19 @@ function isRecipientAt(name: string, recipient: string): boolean {
   );
 }
 
+const recipientTable = objectWith({ path: text("the path of a table", (value) => value !== "") });
+
+const recipientList = (name: string): Check =>
+  listOf(
+    `a list of at least one recipient, or ["@${name}"] for all`,
+    text(`a name or an address in ${name}`, (value) => isRecipientAt(name, value)),
+    1,
+  );
+
 const inboundDomain = (name: string): Check =>
   objectWith({
     to: nextHop,
-    recipients: listOf(
-      `a list of at least one recipient, or ["@${name}"] for all`,
-      text(`a name or an address in ${name}`, (value) => isRecipientAt(name, value)),
-      1,
-    ),
+    recipients: (given, path) => (isObject(given) ? recipientTable : recipientList(name))(given, path),
   });
 
 const destination = text(`a domain, a domain after a dot for its subdomains, or an address`, (value) =>

@@ -19,8 +19,8 @@ export interface Part {
   readonly master?: Parameters;
   /** Other keys of master.cf for the same ports. */
   readonly samePorts?: readonly string[];
-  /** The text of each table. */
-  readonly maps?: Parameters;
+  /** The text of each table, or its file on the admin host. */
+  readonly maps?: Readonly<Record<string, string | { readonly path: string }>>;
   readonly files?: readonly string[];
   readonly unit?: string;
 }
@@ -134,17 +134,23 @@ function inboundPart(inbound: NonNullable<RelayInputs["inbound"]>): Part {
     ({ name, to }) => `${name} relay:${formatNextHop({ ...parseNextHop(to)!, isDirect: true })}`,
   );
   const recipients = domains.flatMap(({ name, recipients: list }) =>
-    list.map((one) => `${(one.includes("@") ? one : `${one}@${name}`).toLowerCase()} OK`),
+    "path" in list ? [] : list.map((one) => `${(one.includes("@") ? one : `${one}@${name}`).toLowerCase()} OK`),
   );
+  const recipientTables = {
+    ...(recipients.length > 0 && { "inbound-recipients": linesOf([...new Set(recipients)]) }),
+    ...Object.fromEntries(
+      domains.flatMap(({ name, recipients: list }) => ("path" in list ? [[`inbound-recipients-${name}`, list]] : [])),
+    ),
+  };
   return {
     input: "inbound",
     defaults: { parent_domain_matches_subdomains: withSubdomains },
     first: {
       relay_domains: domains.map(({ name }) => name).join(", "),
-      relay_recipient_maps: table("inbound-recipients"),
+      relay_recipient_maps: Object.keys(recipientTables).map(table).join(", "),
       transport_maps: table("inbound-routes"),
     },
-    maps: { "inbound-recipients": linesOf([...new Set(recipients)]), "inbound-routes": linesOf(routes) },
+    maps: { ...recipientTables, "inbound-routes": linesOf(routes) },
   };
 }
 

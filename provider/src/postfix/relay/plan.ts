@@ -73,13 +73,15 @@ function configurationOf(
   parts: readonly Part[],
   postfix: GivenPostfix = {},
 ): Pick<MailPlan, "main" | "master" | "maps"> {
-  const all = (kind: "fixed" | "defaults" | "first" | "last" | "master" | "maps"): Record<string, string> =>
+  const all = (kind: "fixed" | "defaults" | "first" | "last" | "master"): Record<string, string> =>
     Object.fromEntries(parts.flatMap((part) => Object.entries(part[kind] ?? {})));
   const itemsOf = (kind: "first" | "last", name: string): string[] => parts.flatMap((part) => part[kind]?.[name] ?? []);
   const lists = Object.keys({ ...all("first"), ...all("last") }).map(
     (name) => [name, withItems(itemsOf("first", name), postfix.main?.[name], itemsOf("last", name))] as const,
   );
-  const maps = Object.entries(all("maps")).map(([name, content]) => [name, { content, mode: "0640" }] as const);
+  const maps = parts
+    .flatMap((part) => Object.entries(part.maps ?? {}))
+    .map(([name, map]) => [name, { ...(typeof map === "string" ? { content: map } : map), mode: "0640" }] as const);
   return {
     main: { ...all("defaults"), ...definedIn(postfix.main), ...all("fixed"), ...Object.fromEntries(lists) },
     master: { ...definedIn(postfix.master), ...all("master") },

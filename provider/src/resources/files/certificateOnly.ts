@@ -2,7 +2,7 @@
 import { certificateOnlyVariable } from "../../common/certificateOnly";
 import { refusedChange, type PacemakerError } from "../../common/errors";
 import type { FilesNode } from "../../files/inspect";
-import { contentDigest, type DesiredFile } from "../../model/files";
+import { digestOf, type DesiredFile } from "../../model/files";
 import { planFiles } from "../../plan/files";
 import { postfixFilePaths } from "../../postfix/desiredFiles";
 import { withRecordsOf } from "../../postfix/formerSettings";
@@ -64,7 +64,7 @@ export function onlyCertificate(folder: string, declared: DeclaredFiles, before:
       if (isTls(file.path)) return [file];
       const { sha256, owner = "", group = "", mode = "" } = at.inspection.files[file.path] ?? {};
       if (file.path === main) return [{ ...file, content: mainOf(at), owner, group, mode }];
-      return sha256 === contentDigest(file.content) ? [{ ...file, owner, group, mode }] : [];
+      return sha256 === digestOf(file) ? [{ ...file, owner, group, mode }] : [];
     });
 
   return {

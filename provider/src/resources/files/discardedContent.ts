@@ -2,19 +2,17 @@
 import { PacemakerError } from "../../common/errors";
 import { groupEntries } from "../../common/groups";
 import type { FilesNode } from "../../files/inspect";
-import { contentDigest, isPackageFile } from "../../model/files";
+import { digestOf, isPackageFile } from "../../model/files";
 import type { DesiredFiles } from "../../plan/files";
 import { maintainedTableHint } from "../../postfix/maintainedTables";
 
 /** Returns the user's files that exist with other content than they should have, and the tables with other entries. */
 export function findRewrittenPaths({ files, builds }: DesiredFiles, { inspection }: FilesNode): string[] {
-  const digestOf = (path: string): string | undefined => inspection.files[path]?.sha256;
+  const found = (path: string): string | undefined => inspection.files[path]?.sha256;
   return [
-    ...files
-      .filter(({ path, content, digest }) => digestOf(path) !== (digest ?? contentDigest(content)))
-      .map(({ path }) => path),
+    ...files.filter((file) => found(file.path) !== digestOf(file)).map(({ path }) => path),
     ...builds.filter(({ isAltered }) => isAltered).map(({ makes }) => makes),
-  ].filter((path) => digestOf(path) !== undefined && !isPackageFile(path));
+  ].filter((path) => found(path) !== undefined && !isPackageFile(path));
 }
 
 /** Returns the sentences that follow the advice to restore the files of a node. */

@@ -3,7 +3,7 @@ import { PacemakerError } from "../../common/errors";
 import { groupEntries } from "../../common/groups";
 import { copyFolder, type ForeignFiles } from "../../files/copies";
 import type { FilesNode } from "../../files/inspect";
-import { contentDigest, isPackageFile, type DesiredFile } from "../../model/files";
+import { contentDigest, digestOf, isPackageFile, type DesiredFile } from "../../model/files";
 import type { DesiredFiles } from "../../plan/files";
 import { withoutTemporarySettings } from "../../postfix/temporarySettings";
 
@@ -45,9 +45,7 @@ export function findForeignFiles(
     return (
       sha256 === written ||
       (text !== undefined && contentDigest(withoutTemporarySettings(text)) === written) ||
-      [...desired.files, ...before].some(
-        (one) => one.path === path && sha256 === (one.digest ?? contentDigest(one.content)),
-      ) ||
+      [...desired.files, ...before].some((one) => one.path === path && sha256 === digestOf(one)) ||
       (build !== undefined && !build.isAltered && isKnown(build.from)) ||
       // A component of an earlier release may have installed this file through another resource.
       (isPackageFile(path) && written === undefined && !before.some((one) => one.path === path))

@@ -1,7 +1,8 @@
 /** The shared handlers of the resource types that copy files to every node. */
 import { deleteFilesOnAllNodes, type FileDeletion } from "../../files/delete";
 import type { FilesNode } from "../../files/inspect";
-import { rollOut, checkRollout, type Rollout } from "../../files/rollout";
+import { NodeLocks } from "../../files/lock";
+import { rollOut, checkRollout, replacesDataOnly, type Rollout } from "../../files/rollout";
 import type { CommonInputs, Properties } from "../../manifest/inputs";
 import type { OutsideCib } from "../../manifest/typeFacts";
 import type { Disruption } from "../../model/disruption";
@@ -74,6 +75,10 @@ function hasUnfinishedWork({ pendingNodes, drift }: FilesOutputs) {
   return (pendingNodes ?? []).length > 0 || Object.keys(drift ?? {}).length > 0;
 }
 
+/** Whether the rollout comes next, and makes the checks and the reports that would otherwise precede it. */
+const rolloutFollows = ({ checksInRollout, session }: DeclaredFiles): boolean =>
+  checksInRollout === true && session.pulumi.engine?.isUpdating() === true;
+
 /**
  * Runs the checks on the new files on every reachable node, without replacing anything. For a new resource, it also
  * reports which files will be written.
@@ -81,7 +86,7 @@ function hasUnfinishedWork({ pendingNodes, drift }: FilesOutputs) {
  * @throws PacemakerError if a check fails on a node.
  */
 async function preflightFiles(session: ClusterSession, declared: DeclaredFiles, isNew: boolean): Promise<void> {
-  if (declared.checksInRollout && session.pulumi.engine?.isUpdating()) return;
+  if (rolloutFollows(declared)) return;
   const rolloutPlan = await planRollout(declared);
   const { open: outdated } = buildNodeRollouts(declared, rolloutPlan);
   await checkRollout(declared, outdated);
@@ -90,6 +95,7 @@ async function preflightFiles(session: ClusterSession, declared: DeclaredFiles, 
 
 /** Reports which files a change will write. It never throws. */
 async function previewFiles(declared: DeclaredFiles, previous: PreviousRollout): Promise<void> {
+  if (rolloutFollows(declared)) return;
   try {
     const rolloutPlan = await planRollout(declared);
     reportPlannedChanges(declared, rolloutPlan, previous);
@@ -116,7 +122,11 @@ const filesLock = "files";
 
 /** Copies the files to the nodes and activates them, while holding the rollout lock. */
 function applyFiles(declared: DeclaredFiles, previous: PreviousRollout | undefined): Promise<Applied<FilesOutputs>> {
-  return declared.session.queue.locks.run(filesLock, () => rollOutFiles(declared, previous));
+  const { session, resource } = declared;
+  const locks = new NodeLocks(session, resource, session.deployment.pcsRunner.id);
+  return session.queue.locks.run(filesLock, () =>
+    rollOutFiles(declared, previous, locks).finally(() => locks.release()),
+  );
 }
 
 /** Deletes files from the nodes. It waits for running rollouts, because they may write into one of the folders. */
@@ -146,13 +156,13 @@ function findNodesLostBeforeCleanup(
 async function rollOutFiles(
   declared: DeclaredFiles,
   previous: PreviousRollout | undefined,
+  locks: NodeLocks,
 ): Promise<Applied<FilesOutputs>> {
-  const rolloutPlan = await planRollout(declared);
+  const rolloutPlan = await planRollout(declared, true, locks);
   const { open: outdated, done: upToDate } = buildNodeRollouts(declared, rolloutPlan);
-  const { pulumi } = declared.session;
-  if (!pulumi.previewWasShown()) {
+  if (!declared.session.pulumi.previewWasShown()) {
+    if (rolloutFollows(declared)) reportPlannedChanges(declared, rolloutPlan, previous);
     if (previous) warnOfDiscardedContent(declared, rolloutPlan, previous);
-    else if (declared.checksInRollout && pulumi.engine) reportPlannedChanges(declared, rolloutPlan, undefined);
   }
   warnOfSecretFiles(declared, rolloutPlan);
   const behind = await findNodesLeftBehind(declared, rolloutPlan, previous?.pendingNodes ?? []);
@@ -160,7 +170,7 @@ async function rollOutFiles(
   const { down, status } = rolloutPlan;
   const unlisted = findUnlistedNodes(declared, rolloutPlan);
   const record = new RolloutRecord(declared.session, declared.fileSet, {
-    outdated: declared.isFromUser ? outdated.map(({ at }) => at.node) : [],
+    outdated: declared.isFromUser && !replacesDataOnly(declared, outdated) ? outdated.map(({ at }) => at.node) : [],
     down,
     unlisted,
     behind,

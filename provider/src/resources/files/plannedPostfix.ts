@@ -1,4 +1,6 @@
 /** Reads the nodes' Postfix for a comparison that takes the program's declarations into account. */
+import { declaredMaps } from "../../postfix/declaredTables";
+import { startOfTable } from "../../postfix/tableFile";
 import { observeShared } from "../../cluster/cibReader";
 import { holdsUnknown } from "../../lifecycle/schema";
 import { isProperties, type Properties } from "../../manifest/inputs";
@@ -61,9 +63,12 @@ function findDeclarations(
   );
   if (!all.every(hasKnownShape)) return undefined;
   const files = all
-    .flatMap(({ tls, ...rest }) => declaredPostfixFiles({ ...rest, ...(tls && { tls: { key: "", cert: "" } }) }))
+    .flatMap(({ tls, maps, ...rest }) =>
+      declaredPostfixFiles({ ...rest, maps: declaredMaps(maps), ...(tls && { tls: { key: "", cert: "" } }) }),
+    )
     .filter(({ path }) => !isPackageFile(path))
-    .map(({ path, content = "" }) => [path, content] as const);
+    // Every node will have the same file, so its start is enough.
+    .map(({ path, content = "", pieces }) => [path, startOfTable(pieces?.() ?? [content]) ?? ""] as const);
   return { configurations: all.slice(0, ofInstance.length), files: Object.fromEntries(files) };
 }
 

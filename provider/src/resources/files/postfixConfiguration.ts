@@ -19,6 +19,8 @@ import { reloadCommand, restartCommand } from "../../postfix/reload";
 import { describeRemovedServices, listRemovedServicesCommand } from "../../postfix/removedServices";
 import { parseAddresses, sameAddress, showAddressesCommand } from "../../model/network";
 import { describeExpiry } from "../../postfix/certificates";
+import { declaredMaps, withTableDigests } from "../../postfix/declaredTables";
+import { findOnlyTable, isReadByNewSessions } from "../../postfix/onlyTable";
 import { normalizePem } from "../../postfix/declaredText";
 import { effectiveSettingsCommand, assertEffectiveSettings, parseEffectiveSettings } from "../../postfix/effective";
 import { parseInterfaceAddresses, addressChangeAdvice } from "../../postfix/hotStandby";
@@ -113,6 +115,14 @@ const instanceOfUnit = (unit: string | undefined): string =>
 const isSecondaryInstance = (unit: unknown): boolean =>
   typeof unit === "string" ? instanceOfUnit(unit) !== defaultPostfixInstance : unit !== undefined;
 
+function normalizeMaps(inputs: Properties): unknown {
+  const folder = postfixConfigFolder(instanceOfUnit(typeof inputs.unit === "string" ? inputs.unit : undefined));
+  return withDeclaredModes(
+    withTableDigests(folder, inputs, (value) => value !== unknownValue),
+    mapDefaults,
+  );
+}
+
 const lifecycle = reportingLeftovers(
   "postfixConfiguration",
   findPostfixLeftovers,
@@ -130,7 +140,7 @@ export const postfixConfiguration: ResourceType = define<PostfixConfigurationOut
     addedSettings: addedSettingsRevision(),
     // Several unit names, or none, mean the default instance. Drop them, so that they cause no diff.
     ...(isSecondaryInstance(unitName) ? { unit: unitName } : {}),
-    ...(maps === undefined ? {} : { maps: withDeclaredModes(maps, mapDefaults) }),
+    ...(maps === undefined ? {} : { maps: normalizeMaps({ ...inputs, maps, unit: unitName }) }),
     ...(files === undefined ? {} : { files: withDeclaredModes(files, postfixFileDefaults) }),
   }),
   declaredInputs: (state, news) => ({
@@ -144,9 +154,10 @@ export const postfixConfiguration: ResourceType = define<PostfixConfigurationOut
     const expiry = inputs.tls && describeExpiry(normalizePem(inputs.tls.cert), Date.now());
     if (expiry) session.reporter.warnOnce(inputs.resourceId, `the certificate in tls.cert ${expiry}.`);
     if (inputs.service !== undefined) await lookForServingRelay(session, inputs);
+    const isDaily = session.pulumi.engine?.isUpdating() && request.previous && changesOnlyMaps(request.previous, inputs);
     await Promise.all([
       lifecycle.preflight(request),
-      warnOfMissingPackages(session, inputs.resourceId, instanceOfUnit(inputs.unit)),
+      isDaily || warnOfMissingPackages(session, inputs.resourceId, instanceOfUnit(inputs.unit)),
     ]);
   },
   async validate({ session, inputs, previous }) {
@@ -167,6 +178,9 @@ export const postfixConfiguration: ResourceType = define<PostfixConfigurationOut
   // The trial run of Postfix waits up to 20 s for the SMTP greeting, and ends after at most 50 s.
   preflightSeconds: 120,
 });
+
+const changesOnlyMaps = (previous: Inputs, inputs: Inputs): boolean =>
+  changedInputs(postfixConfiguration, previous, inputs).every((name) => name === "maps");
 
 const postconf = "/usr/sbin/postconf";
 
@@ -225,7 +239,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     folder,
     main: inputs.main ?? {},
     master: inputs.master ?? {},
-    maps: inputs.maps ?? {},
+    maps: declaredMaps(inputs.maps),
     files: inputs.files ?? {},
     ...(inputs.tls ? { tls: inputs.tls } : {}),
     hasAdditions: inputs.addedSettings === addedSettingsRevision(),
@@ -235,6 +249,8 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     withPostfixPermissions(session, changeKey(postfixConfiguration, inputs), postfix, nodes);
   const wanted: DeclaredFiles["wanted"] = (target, others = []) =>
     planPostfixFiles(resourceId, postfixOn([target, ...others]), parseNodePostfix(resourceId, target));
+  const onlyTableOf = ({ at, paths }: NodeRollout): string | undefined =>
+    findOnlyTable(mapSourcePaths(postfix), paths, at.inspection.files);
   return {
     session,
     resource: resourceId,
@@ -300,14 +316,19 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
         parseEffectiveSettings(reports),
       );
     },
-    activation: (node, reports) => ({
-      ...planActivation(session, inputs, node, reports),
-      hold: holdCommand(instance, node.files, pathsAtStake(node), session.connection),
-      // Without a service that it requires, a session can end an smtpd, and the master then throttles the port.
-      isServing:
-        isServing(session, inputs, node.at) &&
-        requires.every((required) => node.at.nodesRunning(required).includes(node.at.node)),
-    }),
+    isDataOnly: (node) => onlyTableOf(node) !== undefined,
+    activation(node, reports) {
+      const table = onlyTableOf(node);
+      if (table !== undefined && isReadByNewSessions(folder, table, node.files)) return { argv: [] };
+      return {
+        ...planActivation(session, inputs, node, reports),
+        hold: holdCommand(instance, node.files, pathsAtStake(node), session.connection),
+        // Without a service that it requires, a session can end an smtpd, and the master then throttles the port.
+        isServing:
+          isServing(session, inputs, node.at) &&
+          requires.every((required) => node.at.nodesRunning(required).includes(node.at.node)),
+      };
+    },
     permit: limitRolloutDisruption(resourceId, inputs.maxDisruption, service),
   };
 }

@@ -60,7 +60,17 @@ const masterFields = z
 
 const mapType = text(`a map type, such as "lmdb"`, (value) => /^[a-z][a-z0-9]*$/.test(value));
 
-const map = file.extend({ type: mapType.optional() });
+const map = file
+  .extend({ content: content.optional(), path: z.string().optional(), type: mapType.optional() })
+  // `withTableDigests` sets these.
+  .extend({ format: z.string().optional(), sha256: z.string().optional(), problem: z.string().optional() })
+  .superRefine((given, context) => {
+    if (given.content === undefined && given.path === undefined)
+      rejectInput(context, ["content"], `is missing: it must be the text of the file, unless "path" names that file`);
+    else if (given.content !== undefined && given.path !== undefined)
+      rejectInput(context, ["path"], `contradicts "content": remove one of the two`);
+    else if (given.problem !== undefined) rejectInput(context, ["path"], `cannot be used: ${given.problem}`);
+  });
 
 const tls = z.strictObject({ key: content, cert: content }).superRefine(({ key, cert }, context) => {
   const problem = findTlsProblem(normalizePem(key), normalizePem(cert));

@@ -1,5 +1,6 @@
 /** Compares the declared files with those on each node, and plans their rollout. */
 import { inspectFilesOnAllNodes, type ClusterFileInspection, type FilesNode } from "../../files/inspect";
+import type { NodeLocks } from "../../files/lock";
 import type { NodeRollout } from "../../files/nodeRollout";
 import { pathsAtStake, type Rollout } from "../../files/rollout";
 import { assertNoFileProblems, type FileInspectionRequest } from "../../files/script";
@@ -69,10 +70,16 @@ export interface PreviousRollout {
 /**
  * Inspects every reachable node, and plans the file changes for each.
  * @param failOnProblems whether a file that cannot be replaced is an error. A refresh reports it as drift instead.
+ * @param locks those of a rollout, which the plan then holds
  */
-export async function planRollout(declared: DeclaredFiles, failOnProblems = true): Promise<RolloutPlan> {
+export async function planRollout(
+  declared: DeclaredFiles,
+  failOnProblems = true,
+  locks?: NodeLocks,
+): Promise<RolloutPlan> {
   const { session, resource, active, look } = declared;
-  const found = await inspectFilesOnAllNodes(session, resource, active, look);
+  const inspect = (): Promise<ClusterFileInspection> => inspectFilesOnAllNodes(session, resource, active, look, locks);
+  const found = await (locks ? locks.takeWith(inspect) : inspect());
   const unprepared = failOnProblems ? [] : found.nodes.filter((target) => isUnprepared(declared, target, found.status));
   const inspection = { ...found, nodes: found.nodes.filter((target) => !unprepared.includes(target)) };
   declared.requires?.(inspection.nodes);

@@ -1,6 +1,7 @@
 /** The input schemas that SynchronizedFiles and PostfixConfiguration share. */
 import { z } from "zod";
 import { text, rejectInput } from "../../lifecycle/schema";
+import { describeOversize } from "../../model/files";
 
 /** Whether the value is a normalized absolute path without control characters or braces, which mark placeholders. */
 function isPath(value: string): boolean {
@@ -21,10 +22,12 @@ const mode = text(`the mode of a file in octal digits, such as "0640"`, (value) 
 ).default("");
 
 /** The content of a file. The error message omits the value, because it may be a secret. */
-export const content = z.string({
-  error: (issue) =>
-    issue.input === undefined ? "is missing: it must be the text of the file" : "must be the text of the file",
-});
+export const content = z
+  .string({
+    error: (issue) =>
+      issue.input === undefined ? "is missing: it must be the text of the file" : "must be the text of the file",
+  })
+  .refine((value) => describeOversize(value) === undefined, { error: ({ input }) => describeOversize(input) });
 
 export const file = z.strictObject({ content, owner: account, group: account, mode });
 

@@ -6,6 +6,7 @@ import { loginService, loginUnit } from "../../postfix/relay/logins";
 import { submissionPorts } from "../../postfix/relay/parts";
 import { Cluster } from "../cluster";
 import { ClusterProperties } from "../clusterProperties";
+import { assertContentSizes } from "../secretFiles";
 import { SynchronizedFiles } from "../synchronizedFiles";
 import type { DnsRecord, MailRelayArgs } from "./relayArgs";
 import { clusterInputs, planRelay, postfixInputs } from "./relayInputs";
@@ -51,6 +52,7 @@ export class MailRelay extends pulumi.ComponentResource {
 
   constructor(name: string, args: MailRelayArgs, options?: pulumi.ComponentResourceOptions) {
     const requires = parseRequires(name, args.requires);
+    assertContentSizes(name, args.postfix);
     const relay = planRelay(name, args);
     // The arguments are not passed on, because the state would then have the users' passwords.
     super("pacemaker:index:MailRelay", name, {}, options);

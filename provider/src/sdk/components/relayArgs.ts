@@ -132,8 +132,17 @@ export interface DkimDomainArgs {
 export interface InboundDomainArgs {
   /** The backend, with an optional port, such as "backend.example.org:2525". It is not looked up by MX records. */
   to: pulumi.Input<string>;
-  /** The valid recipients, each with or without the domain. All others are refused. "@DOMAIN" stands for every one. */
-  recipients: pulumi.Input<pulumi.Input<string>[]>;
+  /**
+   * The valid recipients, each with or without the domain. All others are refused. "@DOMAIN" stands for every one. A long
+   * list is better kept in a file.
+   */
+  recipients: pulumi.Input<pulumi.Input<string>[] | RecipientTableArgs>;
+}
+
+/** The recipients of a domain in a file. */
+export interface RecipientTableArgs {
+  /** A Postfix table on the admin host, relative to the project's folder, with lines such as "alice@example.org OK". */
+  path: pulumi.Input<string>;
 }
 
 /** A record to publish in DNS. */

@@ -7,6 +7,7 @@ import { FloatingIp } from "../floatingIp";
 import { createLocationConstraints, validatePlacementArgs } from "../placement";
 import type { PostfixConfiguration } from "../postfixConfiguration";
 import { ResourceGroup } from "../resourceGroup";
+import { assertContentSizes } from "../secretFiles";
 import { SystemdResource } from "../systemdResource";
 import { declareAgentFiles } from "./agentResources";
 import { declareAutoDrain, drainSettings, validateAutoDrain } from "./autoDrain";
@@ -133,6 +134,7 @@ function validateArgs(name: string, args: SmtpStackArgs): RequiredServiceArgs[] 
     throw new pulumi.RunError(
       `${name}: cidrNetmask is missing: it must be the length of the address's network prefix in bits, such as 24.`,
     );
+  assertContentSizes(name, args.postfix);
   if (args.healthCheck !== undefined) validateHealthCheck(name, args.healthCheck);
   if (args.spool !== undefined) validateSpool(name, args.spool, args.standby);
   const requiredEntries = parseRequires(name, args.requires, args.spool !== undefined);

@@ -9,6 +9,7 @@ FOLDER has the main.cf. The tools exit with 0 when they drop a line, and their w
 passwords, so only the number of the line and the reason are printed.
 """
 
+import contextlib
 import json
 import os
 import re
@@ -19,6 +20,7 @@ import tempfile
 from typing import Dict, List, NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.base.opening import MAX_COPIED_BYTES, open_regular, path_for_tools, read_regular
+from pulumi_pacemaker.base.written import BUILT_ATTRIBUTE, written_digest
 
 # Starts a line that has no content of a file, and is therefore not censored: `ownWords` in model/files.ts.
 OWN_WORDS = "\x1e"
@@ -48,7 +50,7 @@ def run(tool: str, *arguments: str) -> Result:
     return Result(done.returncode, output, log)
 
 
-def write_configuration(scratch: str, main: bytes) -> None:
+def write_configuration(scratch: str, main: bytes, *settings: str) -> None:
     """Writes a main.cf with which the tools work on any node, and keep their warnings out of the node's log."""
     overrides = [
         # The tools refuse to work if this names an address that is on another node.
@@ -57,6 +59,7 @@ def write_configuration(scratch: str, main: bytes) -> None:
         "maillog_file = /dev/null",
         "maillog_file_prefixes = /dev/null",
         "queue_directory = " + scratch,
+        *settings,
     ]
     path = os.path.join(scratch, "main.cf")
     with open(path, "wb") as file:
@@ -145,6 +148,12 @@ def report(path: str, found: List[Finding], log: str) -> int:
     return 1 if found or errors else 0
 
 
+def build_buffer(table: str) -> str:
+    """Berkeley DB gets very slow once a new hash table has outgrown this buffer."""
+    size = min(max(2 * os.path.getsize(table.split(":", 1)[1]), 16 << 20), 256 << 20)
+    return f"berkeley_db_create_buffer_size = {size}"
+
+
 def build(scratch: str, tool: str, table: str) -> int:
     path = table.split(":", 1)[1]
     # Without -o, the tool would become the owner of the source, who may not write into the folder.
@@ -181,8 +190,23 @@ def is_of_other_type(kind: str, built_path: str) -> bool:
         return False
 
 
+def recorded_build(path: str) -> Optional[str]:
+    """Returns "TOOL TYPE" if a rollout has built the only table of this large source, and neither has changed since."""
+    built = [path + ending for ending in set(LISTABLE.values()) if os.path.exists(path + ending)]
+    with contextlib.suppress(OSError):
+        if len(built) == 1 and written_digest(built[0]):
+            how, _, source = os.getxattr(built[0], BUILT_ATTRIBUTE).decode("ascii", "replace").rpartition(" ")
+            return how if source == written_digest(path) else None
+    return None
+
+
 def compare(scratch: str, paths: List[str]) -> int:
     for path in paths:
+        recorded = recorded_build(path)
+        if recorded:
+            ways = [f"{tool} {kind}" for tool in ("postmap", "postalias") for kind in LISTABLE]
+            print(*(f"{way}:{path}" for way in ways if way != recorded), sep="\n")
+            continue
         source = for_tools(scratch, path)
         for kind, ending in LISTABLE.items():
             if source is None or not os.path.exists(path + ending):
@@ -233,7 +257,8 @@ def perform(action: str, folder: str, *arguments: str) -> int:
             utf8 = run("postconf", "-c", folder, "-o", "mynetworks=", "-x", "smtputf8_enable")
             write_configuration(scratch, utf8.output.encode())
             return compare(scratch, list(arguments))
-        write_configuration(scratch, read_bytes(os.path.join(folder, "main.cf")))
+        settings = [build_buffer(arguments[1])] if action == "build" else []
+        write_configuration(scratch, read_bytes(os.path.join(folder, "main.cf")), *settings)
         if action == "audit":
             print(json.dumps([audit(scratch, *table.split(":", 2)) for table in arguments]))
             return 0
