@@ -85,7 +85,7 @@ export interface Rollout {
   readonly isUnused?: (nodes: readonly NodeRollout[]) => boolean;
   /**
    * Whether a node replaces only data that the builds, the checks of single files and the trial cover. `checks` is then
-   * skipped there. If that holds for all nodes, they get the files at once, so that none is behind for a while.
+   * skipped there, and in an update `reports` too. If that holds for all nodes, they get the files at once, so that none is behind for a while.
    */
   readonly isDataOnly?: (node: NodeRollout) => boolean;
   /** If it is set, the resources of this cluster must keep running after each activation. A rollback recovers them. */
@@ -309,7 +309,7 @@ async function stageOnAllNodes(
         all,
         folders,
         builds,
-        reports,
+        reports: isDataOnly?.(node) && !isTrial ? [] : reports,
         isTrial,
         checks: [...fileChecks, ...(isDataOnly?.(node) ? [] : checks)],
         view: view?.(paths, builds),

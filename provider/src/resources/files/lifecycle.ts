@@ -185,7 +185,7 @@ async function rollOutFiles(
     declared,
     rolloutPlan.nodes.filter(({ node }) => ![...lost, ...behind].includes(node)),
   );
-  await declared.afterRollout?.(rolloutPlan.nodes);
+  await declared.afterRollout?.(rolloutPlan.nodes, outdated);
   warnOfPendingNodes(declared.session, declared.resource, down);
   // An unlisted node gets no mark if the reader of the files is banned from it.
   const marked = unlisted.length > 0 ? await readMarkedNodes(declared, rolloutPlan) : [];

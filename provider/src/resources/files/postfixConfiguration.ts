@@ -169,7 +169,6 @@ export const postfixConfiguration: ResourceType = define<PostfixConfigurationOut
   async apply(request) {
     if (request.inputs.service !== undefined) await lookForServingRelay(request.session, request.inputs);
     const applied = await lifecycle.apply(request);
-    if (request.inputs.service !== undefined) await warnOfRefusingHops(request.session, [request.inputs.service]);
     if (!request.previous || !isCertificateOnly()) return applied;
     // The next update still has this work to do.
     const { drift, addedSettings } = request.previous as Inputs & FilesOutputs;
@@ -251,6 +250,10 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     planPostfixFiles(resourceId, postfixOn([target, ...others]), parseNodePostfix(resourceId, target));
   const onlyTableOf = ({ at, paths }: NodeRollout): string | undefined =>
     findOnlyTable(mapSourcePaths(postfix), paths, at.inspection.files);
+  const needsNoReload = (node: NodeRollout): boolean => {
+    const table = onlyTableOf(node);
+    return table !== undefined && isReadByNewSessions(folder, table, node.files);
+  };
   return {
     session,
     resource: resourceId,
@@ -278,9 +281,11 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
       for (const target of nodes) parseNodePostfix(resourceId, target);
     },
     wanted,
-    ...(inputs.undoRemoved && {
-      afterRollout: (nodes) => deleteDroppedFiles({ session, resource: resourceId, wanted }, folder, nodes),
-    }),
+    async afterRollout(nodes, updated) {
+      if (inputs.undoRemoved) await deleteDroppedFiles({ session, resource: resourceId, wanted }, folder, nodes);
+      const keepsRoutes = updated.length > 0 && updated.every(needsNoReload);
+      if (service !== undefined && !keepsRoutes) await warnOfRefusingHops(session, [service]);
+    },
     ...postfixChecks(session, postfix),
     temporaryLines: temporarySettings,
     trial:
@@ -318,8 +323,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     },
     isDataOnly: (node) => onlyTableOf(node) !== undefined,
     activation(node, reports) {
-      const table = onlyTableOf(node);
-      if (table !== undefined && isReadByNewSessions(folder, table, node.files)) return { argv: [] };
+      if (needsNoReload(node)) return { argv: [] };
       return {
         ...planActivation(session, inputs, node, reports),
         hold: holdCommand(instance, node.files, pathsAtStake(node), session.connection),

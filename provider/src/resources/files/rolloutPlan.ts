@@ -35,8 +35,8 @@ export interface DeclaredFiles extends Rollout, RecordedFiles {
   readonly wanted: (node: FilesNode, others?: readonly FilesNode[]) => DesiredFiles;
   /** For a rollout of only some of the declared files: whether a node differs in the others. */
   readonly lacksOtherFiles?: (node: FilesNode) => boolean;
-  /** Runs when every reachable node has the files. It gets the nodes as they were before. */
-  readonly afterRollout?: (nodes: readonly FilesNode[]) => Promise<void>;
+  /** Runs when every reachable node has the files. It gets the nodes as they were before, and what has changed on them. */
+  readonly afterRollout?: (nodes: readonly FilesNode[], updated: readonly NodeRollout[]) => Promise<void>;
 }
 
 interface NodePlan {
