@@ -31,7 +31,7 @@ test(`the daily change of a table (${suite})`, async (t) => {
     const dialogue = `import smtplib; s = smtplib.SMTP("${lab.floatingAddress}"); s.helo(); s.mail("")`;
     return Number(await sh(lab, "node-01", `python3 -c '${dialogue}; print(s.rcpt("${name}@dest.test")[0]); s.quit()'`));
   };
-  const lastEntries = () => onEveryNode(lab, "tail -n 1 /etc/postfix/recipients");
+  const lastEntries = () => onEveryNode(lab, "tail -n 1 /etc/postfix/recipients | tr -d '\\n'");
   const project = await makeOne();
   const recipients = join(project.dir, "recipients");
   succeeded(await project.up());
