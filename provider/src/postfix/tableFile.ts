@@ -54,7 +54,7 @@ function* entriesOf(path: string): Generator<string> {
     } catch {
       // The refusal follows.
     }
-    throw refusal(path, "is neither UTF-8 nor UTF-16 with a byte order mark. Save it as UTF-8");
+    throw refusal(path, "is neither UTF-8 nor UTF-16 with a byte order mark, or has a NUL character. Save it as UTF-8 text");
   };
   let rest = "";
   for (const block of blocksOf(path)) {
