@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { clone, primitive, resourceGroup } from "../support/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
 import { dryRun } from "../../provider/src/preview/dryRun";
+import { simulatedCluster } from "./simulatedCluster";
 import { captureStderr } from "./captureStderr";
 import { sessionFor } from "../support/deployment";
 import { resourceTypes } from "../../provider/src/resources/registry";
@@ -15,21 +16,6 @@ import { parsePulumiPreview, typeNameFromToken } from "../../provider/src/comman
 import { resourcesOf } from "../cluster/life/golden";
 
 const stderr = captureStderr();
-
-function simulatedCluster() {
-  const { cluster, connection } = newCluster();
-  const asked: string[] = [];
-  for (const node of cluster.nodes)
-    node.answer = async (argv, { stdin = "" } = {}) => {
-      if (argv[0] === "/bin/sh") asked.push(String(stdin));
-      const [boundary] = /shadow-[0-9a-f]{24}/.exec(String(stdin)) ?? [];
-      if (boundary === undefined) return undefined;
-      const { stdout } = await cluster.run(node, ["/usr/sbin/crm_mon"]);
-      const sections = [`cib 0\n${cluster.cib()}`, `mon 0\n${stdout}`, "end 0"];
-      return { code: 0, stderr: "", stdout: sections.map((text) => `${boundary} ${text}\n`).join("") };
-    };
-  return { cluster, connection, asked };
-}
 
 const operation = (
   verb: Operation["verb"],

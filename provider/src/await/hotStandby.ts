@@ -1,6 +1,7 @@
 /** Waits for a service in hot standby, which runs as a clone on every node while its addresses run on one. */
 import { hotStandbyCloneId, findHotStandby, findRequiredServices } from "../model/hotStandby";
 import { addressOfNetworkMember, withNetworkMembers } from "../model/networkMembers";
+import { joiningBans } from "../model/nodeSetup";
 import { isTrue } from "../model/placement";
 import { isDisabled, hasStagedMark } from "../marks/staged";
 import type { Cib } from "../model/cib";
@@ -23,7 +24,8 @@ export interface HotStandbyResources {
 
 /**
  * Waits until the service runs on every available node, and each address runs on a node that runs the service. If an
- * operator's constraints keep the service off a node, that node is named in a warning and is not waited for.
+ * operator's constraints keep the service off a node, that node is named in a warning and is not waited for. A new
+ * node that other resources have yet to set up is left out, because nothing may start there before they have.
  *
  * @param label the name of the resources in messages
  * @returns the active node with the CIB and the status, or undefined if an operator has disabled the resources or they
@@ -48,6 +50,9 @@ export async function waitForHotStandby(
     );
     return undefined;
   }
+  const joining = joiningBans(cib).map(({ node }) => node);
+  const nodesLacking = (status: ClusterStatus, id: string): string[] =>
+    nodesMissingService(status, id).filter((node) => !joining.includes(node));
   const findStarted = (status: ClusterStatus) => {
     const running = nodesRunningService(status, service);
     // Addresses that belong to different groups may follow the service to different nodes. Only the addresses of one
@@ -65,10 +70,10 @@ export async function waitForHotStandby(
       description: `${label} to start`,
       resources,
       timeoutSeconds: startTimeoutSeconds(session.connection, cib, resources),
-      reached: (status) => (nodesMissingService(status, service).length === 0 ? findStarted(status) : undefined),
+      reached: (status) => (nodesLacking(status, service).length === 0 ? findStarted(status) : undefined),
       isResourceReady: (status, id) =>
         services.includes(id)
-          ? nodesMissingService(status, id).length === 0
+          ? nodesLacking(status, id).length === 0
           : findCommonStartedNode(status, [id]) !== undefined,
       // Right after a change, a resource that is about to restart still appears as started.
       untilSettled: true,
@@ -80,12 +85,14 @@ export async function waitForHotStandby(
     if (!isWaitFailure) throw error;
     const { status } = await observe(session);
     const started = findStarted(status);
-    const missingNodes = nodesMissingService(status, service);
+    const missingNodes = nodesLacking(status, service);
     const hasServiceFailed = status.failures.some(
       ({ resource, node }) => services.includes(resource) && missingNodes.includes(node),
     );
     if (!started && (await tolerateStartIfHeld(session, label, resources, error))) return undefined;
     if (!started || hasServiceFailed) throw error;
+    // The service may have started since. Each member of the group waits for it, and so does the group.
+    if (missingNodes.length > 0 && session.reporter.isFirst("missing instances", service, ...missingNodes))
     session.reporter.warn(
       label,
       `${service} does not run on ${missingNodes.join(", ")}, so the address cannot move there:\n${formatDiagnostics(await explain(status))}`,

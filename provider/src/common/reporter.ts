@@ -23,6 +23,7 @@ export const ignoreWarning: Warn = () => undefined;
 export class MessageLog {
   /** URNs by CIB id. An id that is used in several clusters maps to undefined. */
   private readonly urns = new Map<string, string | undefined>();
+  private readonly notices = new Set<string>();
   private readonly pending = new Set<Promise<void>>();
 
   constructor(private readonly sink?: MessageSink) {}
@@ -48,13 +49,23 @@ export class MessageLog {
     this.pending.add(delivery);
   }
 
+  /**
+   * Drops a text that this run has sent already. Several steps may find the same thing, and they may have different
+   * sessions, because each connection to a cluster has its own.
+   */
+  sendOnce(message: Message): void {
+    if (this.notices.has(message.text)) return;
+    this.notices.add(message.text);
+    this.send(message);
+  }
+
   /** Waits until every message is delivered. Pulumi may end the process as soon as a handler returns. */
   async flush(): Promise<void> {
     while (this.pending.size > 0) await Promise.all(this.pending);
   }
 }
 
-/** Formats the messages of one cluster session, and remembers which were reported already. */
+/** Formats the messages of one cluster session. Only progress is repeated in a run. */
 export class Reporter {
   private readonly reported = new Set<string>();
 
@@ -71,10 +82,8 @@ export class Reporter {
 
   readonly warn: Warn = (resource, text) => this.send(true, resource, `${resource}: ${text}`);
 
-  /** Like `warn`, but drops repeats: the preflight check and the change itself often find the same problem. */
-  readonly warnOnce: Warn = (resource, text) => {
-    if (this.isFirst("warning", resource, text)) this.warn(resource, text);
-  };
+  /** The same as `warn`. */
+  readonly warnOnce: Warn = this.warn;
 
   /** Reports a fact that is not a problem. */
   note(resource: string, text: string): void {
@@ -86,9 +95,9 @@ export class Reporter {
     this.send(false, resource, `expected: ${resource}: ${text}`);
   }
 
-  /** Like `preview`, but drops repeats: Pulumi checks a resource a second time when it replaces it. */
+  /** The same as `preview`. */
   previewOnce(resource: string, text: string): void {
-    if (this.isFirst("preview", resource, text)) this.preview(resource, text);
+    this.preview(resource, text);
   }
 
   /** Reports a lint finding. docs/reference/cli.md describes each rule under its name. */
@@ -114,7 +123,7 @@ export class Reporter {
   /** @param resources one CIB id, or several separated by ", ". The message is shown under the first. */
   private send(isWarning: boolean, resources: string, text: string): void {
     const urn = this.log?.urnOf(resources.split(", ")[0]!);
-    this.log?.send({ isWarning, text, urn });
+    this.log?.sendOnce({ isWarning, text, urn });
   }
 }
 

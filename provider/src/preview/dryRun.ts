@@ -81,7 +81,7 @@ export async function dryRun(
         };
       const unsimulated = earlierResults.find(
         (other) =>
-          other.outcome === "not looked at" &&
+          (other.outcome === "not looked at" || other.operation.fileChanges !== undefined) &&
           !belongsToOtherCluster(other.operation) &&
           createsDependency(other.operation, operation) &&
           // The package's own agents need not be installed for a dry run.
@@ -93,7 +93,9 @@ export async function dryRun(
         return {
           operation,
           outcome: "not looked at",
-          why: `it depends on ${unsimulated.operation.name}, which is not simulated either`,
+          why: unsimulated.operation.fileChanges
+            ? `it needs a file that ${unsimulated.operation.name} has yet to install`
+            : `it depends on ${unsimulated.operation.name}, which is not simulated either`,
           unseen: "stop",
         };
       if (operation.verb === "delete" && isRenamed(operation, operations)) return { operation, outcome: "unchanged" };
@@ -266,6 +268,7 @@ async function simulateOperation(
     return type.outsideCib.predict({
       verb,
       isUnchanged,
+      isReviewed: operation.fileChanges !== undefined,
       status: now().status,
       inputs: given,
       previous: operation.previous,

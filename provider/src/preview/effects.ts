@@ -15,6 +15,8 @@ export interface Effect {
     | "restarts"
     | "moves"
     | "reloads"
+    /** The service reloads, and ends the sessions that its clients have open. */
+    | "resets sessions"
     | "is promoted"
     | "is demoted"
     /** Pacemaker needs to act on the resource but cannot, because a stop has failed or fencing is not possible. */
@@ -125,6 +127,7 @@ export function disruptionOf({ what }: Pick<Effect, "what">): Disruption {
     case "reloads":
       return "reload";
     case "restarts":
+    case "resets sessions":
     case "is demoted":
       return "restart";
     case "moves":
@@ -144,6 +147,7 @@ export function exceedsLimit(effect: Pick<Effect, "what">, limit: Disruption): b
 
 /** Returns the printed words for `Effect.what`, whose values are part of the JSON output. */
 export function formatEffectVerb(what: Effect["what"]): string {
+  if (what === "resets sessions") return "reloads and resets open sessions";
   return what === "is lost from sight" ? "is no longer tracked by Pacemaker" : what;
 }
 
@@ -177,6 +181,7 @@ export function formatEffectCounts(effects: readonly Effect[]): string[] {
     ["moves", "move"],
     ["restarts", "restart"],
     ["is demoted", "demotion"],
+    ["resets sessions", "session reset"],
     ["reloads", "reload"],
     ["is promoted", "promotion"],
     ["starts", "start"],

@@ -3,6 +3,7 @@ import type { ResourceType } from "../lifecycle/resourceType";
 import type { Properties } from "../manifest/inputs";
 import type { Prediction, Verb } from "../manifest/typeFacts";
 import type { Sameness } from "../model/identity";
+import type { FileChanges } from "./fileChanges";
 import type { ShadowCluster } from "./shadow/cluster";
 
 /** One operation that Pulumi is going to perform on a resource. */
@@ -25,6 +26,8 @@ export interface Operation {
   readonly after: readonly string[];
   /** How the resource's cluster compares to that of the dry run. `locateOperations` sets it, unless it is "same". */
   readonly cluster?: Sameness;
+  /** For files: what the provider has found on the nodes during Pulumi's preview. */
+  readonly fileChanges?: FileChanges | undefined;
 }
 
 /** The result of one operation in a dry run. */

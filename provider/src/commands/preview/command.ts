@@ -5,6 +5,7 @@ import { exceedsLimit, formatEffectVerb } from "../../preview/effects";
 import { shadowEffects, dryRunEffects, effectsForDisplay, dryRun } from "../../preview/dryRun";
 import { disruptionError } from "../../preview/disruption/error";
 import { findViolations } from "../../preview/disruption/violations";
+import { showEntriesVariable } from "../../preview/fileChanges";
 import type { Operation, OperationResult } from "../../preview/operation";
 import { formatPreviewMarkdown, formatFailureMarkdown } from "./markdown";
 import { formatPreviewTable } from "./table";
@@ -31,6 +32,7 @@ interface PreviewOptions extends StackChoice {
   readonly plan?: string | undefined;
   readonly format: "table" | "json" | "markdown";
   readonly svg?: string | undefined;
+  readonly showsEntries: boolean;
   /** The value of `--max-disruption`. */
   readonly maxDisruption: Disruption;
   /**
@@ -50,6 +52,8 @@ simulation on that copy. The cluster is not changed.
                        standard input
   --json, --markdown   prints JSON, or Markdown for a comment on a pull request
   --svg FILE           draws where each resource runs, before and after
+  --show-entries       lists up to 20 of the entries that differ in each table of
+                       Postfix, unless the table is secret
   --max-disruption D   exit code 3 if a resource would be disrupted more than D:
                        none, reload, restart, move or stop (default: stop)
   --survives N         simulates the loss of each node, and with 2 also of each pair;
@@ -63,12 +67,16 @@ simulation on that copy. The cluster is not changed.
     markdown: { type: "boolean" },
     plan: { type: "string" },
     svg: { type: "string" },
+    "show-entries": { type: "boolean" },
     "max-disruption": { type: "string" },
     survives: { type: "string" },
   },
   run: ({ values, output, cli }) => {
     const { json, markdown, plan, svg, stack, cwd } = values;
     if (json && markdown) throw new UsageError("--json and --markdown cannot be used together");
+    const showsEntries = values["show-entries"] === true;
+    if (showsEntries && plan !== undefined)
+      throw new UsageError(`--show-entries has no effect on a saved plan: make the plan with ${showEntriesVariable}=1`);
     const maxDisruption = parseDisruption(values["max-disruption"] ?? "stop");
     const survives = parseIntegerOption("survives", values.survives ?? "0", 0, 2);
     const format = json ? "json" : markdown ? "markdown" : "table";
@@ -83,7 +91,7 @@ simulation on that copy. The cluster is not changed.
         throw error;
       })
       .then((connection) =>
-        runPreview(cli, connection, { format, plan, svg, maxDisruption, survives, stack, cwd }, { ...output, out }),
+        runPreview(cli, connection, { format, plan, svg, showsEntries, maxDisruption, survives, stack, cwd }, { ...output, out }),
       )
       .catch((error: unknown) => {
         if (!isPrinted) printFailure(format, [(error as Error).message], output);
@@ -271,6 +279,7 @@ async function readPlanText(options: PreviewOptions): Promise<string> {
     // If streaming is enabled, Pulumi prints engine events, which lack the dependencies.
     PULUMI_ENABLE_STREAMING_JSON_PREVIEW: "false",
     [cliPreviewVariable]: "1",
+    ...(options.showsEntries && { [showEntriesVariable]: "1" }),
   });
   // A preview that finds errors exits with a failure, but still prints JSON that contains them.
   if (problem === undefined || text.trim().startsWith("{")) return text;

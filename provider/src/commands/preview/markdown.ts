@@ -7,6 +7,7 @@ import {
   summarizeReport,
   survivalMessage,
   describeEffectsOn,
+  describeFilesOf,
   type DryRunReport,
 } from "./report";
 
@@ -30,6 +31,10 @@ export function formatPreviewMarkdown(report: DryRunReport, helperUrns?: Readonl
     ...(rows.length > 0
       ? ["| resource | kind | change | effect |", "|---|---|---|---|", ...rows, ""]
       : ["No resource of this cluster changes.", ""]),
+    // A value cannot end an indented code block.
+    ...listed
+      .filter(({ files }) => files)
+      .flatMap((result) => [`${code(result.resourceId)}:`, "", indent(describeFilesOf(result).join("\n")), ""]),
     ...sections.flatMap(([title, items]) => [title, "", ...items.map((item) => `- ${escapeInline(item)}`), ""]),
     ...(survives === undefined ? [] : [survives, ""]),
     ...(pending === undefined ? [] : [`Regardless of this program, the cluster is about to ${pending}.`, ""]),

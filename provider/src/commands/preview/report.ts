@@ -2,6 +2,7 @@
 import type { Outcome } from "../../manifest/typeFacts";
 import type { Disruption } from "../../model/disruption";
 import { formatEffectCounts, disruptionOf, formatEffect, type Effect } from "../../preview/effects";
+import { formatFileChanges, type FileChanges } from "../../preview/fileChanges";
 import type { Operation, OperationResult, DryRunResult } from "../../preview/operation";
 import { formatSkippedCommands } from "../../preview/shadow/systemd";
 import { describeTransitionDiff } from "../../preview/transitionDiff";
@@ -22,6 +23,8 @@ export interface ResourceResult {
   readonly why?: string;
   /** Set if the resource belongs to another cluster. Effects on a resource with the same id here do not apply to it. */
   readonly isElsewhere?: true;
+  /** For a configuration of Postfix: what changes in its files, and what Postfix does then. */
+  readonly files?: FileChanges;
 }
 
 /** The report for one cluster. `preview --json` prints it, so its field names are public. */
@@ -35,6 +38,8 @@ export interface DryRunReport {
     readonly words: string;
     /** Whether the program declares the affected resource. */
     readonly declared: boolean;
+    /** Set if a rollout of files causes the effect: the id of the resource that has them. */
+    readonly byFiles?: string;
   })[];
   /** The actions that the cluster has already scheduled, regardless of the program, as text. */
   readonly pending?: string;
@@ -71,6 +76,7 @@ function toResourceResult({
     outcome,
     ...(why === undefined ? {} : { why }),
     ...(belongsToOtherCluster(operation) ? { isElsewhere: true as const } : {}),
+    ...(operation.fileChanges && !belongsToOtherCluster(operation) && { files: operation.fileChanges }),
   };
 }
 
@@ -103,7 +109,10 @@ export function buildPreviewReport(
       .filter(({ operation }) => !belongsToOtherCluster(operation))
       .map(({ operation }) => String(operation.inputs.resourceId)),
   );
-  const effects = clusterEffects.map((effect) => ({
+  const rolloutEffects = results
+    .map(toResourceResult)
+    .flatMap(({ resourceId, files }) => (files?.effects ?? []).map((effect) => ({ ...effect, byFiles: resourceId })));
+  const effects = [...clusterEffects, ...rolloutEffects].map((effect) => ({
     ...effect,
     disruption: disruptionOf(effect),
     words: formatEffect(effect),
@@ -145,7 +154,10 @@ export function describeEffectsOn(report: DryRunReport, result: ResourceResult):
 }
 
 const effectsOn = ({ effects }: DryRunReport, { isElsewhere, resourceId }: ResourceResult): DryRunReport["effects"] =>
-  isElsewhere ? [] : effects.filter(({ resource }) => resource === resourceId);
+  isElsewhere ? [] : effects.filter(({ resource, byFiles }) => resource === resourceId && !byFiles);
+
+/** Returns the lines about a resource's files. They include the effects of their rollout, which no other row has. */
+export const describeFilesOf = ({ files }: ResourceResult): string[] => (files ? formatFileChanges(files) : []);
 
 const leadingKinds = ["floatingIp", "systemdResource", "resourceGroup"];
 
@@ -188,7 +200,7 @@ export function listSections(
   code: (text: string) => string,
   formatStopped: (entry: [id: string, reasons: readonly string[]]) => string,
 ): (readonly [title: string, items: string[]])[] {
-  const undeclared = report.effects.filter(({ declared, isUnit }) => !declared && !isUnit);
+  const undeclared = report.effects.filter(({ declared, isUnit, byFiles }) => !declared && !isUnit && !byFiles);
   const sections = [
     ["Also affected, but not in this program:", undeclared.map(({ resource, words }) => `${code(resource)} ${words}`)],
     ["On the nodes:", report.units.map(code)],

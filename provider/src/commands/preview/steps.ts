@@ -1,5 +1,6 @@
 /** Converts the output of `pulumi preview --json` into the operations on this package's resources. */
 import { z } from "zod";
+import { decodeFileChanges, type FileChanges } from "../../preview/fileChanges";
 import type { Operation } from "../../preview/operation";
 import { parseChangedInputs, hasSecretInputs, markChangedSecrets, secretPlaceholder } from "../../preview/secrets";
 import { withMonitorsInOperations } from "../../lifecycle/storedMonitors";
@@ -111,8 +112,11 @@ export function parsePulumiPreview(text: string, stackStates?: readonly Resource
       for (const dependency of dependenciesOf(oldState))
         dependents.set(dependency, [...(dependents.get(dependency) ?? []), urn]);
   const changedSecrets = new Map<string | undefined, ReturnType<typeof parseChangedInputs>>();
-  for (const { urn, message = "" } of diagnostics ?? [])
+  const fileChanges = new Map<string | undefined, FileChanges | undefined>();
+  for (const { urn, message = "" } of diagnostics ?? []) {
     changedSecrets.set(urn, parseChangedInputs(message) ?? changedSecrets.get(urn));
+    fileChanges.set(urn, decodeFileChanges(message) ?? fileChanges.get(urn));
+  }
   const inputsOf = ({ urn, verb, oldState, newState }: (typeof ownSteps)[number]) =>
     verb === "update"
       ? markChangedSecrets(newState?.inputs ?? {}, oldState?.inputs ?? {}, changedSecrets.get(urn))
@@ -123,6 +127,7 @@ export function parsePulumiPreview(text: string, stackStates?: readonly Resource
       .filter(
         ({ urn, verb, inputs }) =>
           (verb === "update" ? !changedSecrets.get(urn) : verb === "create" && inputs.adopt === "update") &&
+          !fileChanges.get(urn) &&
           hasSecretInputs(inputs),
       )
       .map(({ urn }) => urn.split("::").at(-1)!),
@@ -133,6 +138,7 @@ export function parsePulumiPreview(text: string, stackStates?: readonly Resource
       inputs,
       name: urn.split("::").at(-1)!,
       ...(oldState && verb !== "delete" && op !== "create-replacement" ? { previous: withOutputs(oldState)! } : {}),
+      ...(verb !== "delete" && fileChanges.get(urn) && { fileChanges: fileChanges.get(urn) }),
       isReplacement: op === "create-replacement" || op === "delete-replaced",
       after: verb === "delete" ? (dependents.get(urn) ?? []) : dependenciesOf(newState),
     })),

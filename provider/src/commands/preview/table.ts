@@ -6,6 +6,7 @@ import {
   summarizeReport,
   survivalMessage,
   describeEffectsOn,
+  describeFilesOf,
   type DryRunReport,
 } from "./report";
 import { indent } from "../../common/reporter";
@@ -28,7 +29,9 @@ export function formatPreviewTable(report: DryRunReport, helperUrns?: ReadonlySe
   const lines = listed.map((result) => {
     const { resourceId, outcome, why } = result;
     const description = [formatOutcome(outcome), ...describeEffectsOn(report, result)].join("; ");
-    return `  ${outcomeSymbols[outcome] ?? " "} ${resourceId.padEnd(idWidth)}  ${description}${why === undefined ? "" : `\n${indent(why, 6)}`}`;
+    const details = [...describeFilesOf(result), ...(why === undefined ? [] : [why])];
+    const row = `  ${outcomeSymbols[outcome] ?? " "} ${resourceId.padEnd(idWidth)}  ${description}`;
+    return [row, ...details.map((text) => indent(text, 6))].join("\n");
   });
   const sections = listSections(report, String, ([id, reasons]) => [id, ...reasons].join("\n      "));
   const survives = survivalMessage(report);

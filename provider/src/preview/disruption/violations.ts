@@ -73,7 +73,17 @@ export async function findViolations(
     const isolatedEffects = isAlone ? effects : await simulate(needed);
     if (isolatedEffects.some((effect) => exceedsLimit(effect, limited.limit))) addViolation(limited, isolatedEffects);
   }
-  return [...violations.values()];
+  return [...violations.values(), ...findRolloutViolations(operations)];
+}
+
+/** Returns the violations by rollouts of files whose effects are known. */
+function findRolloutViolations(operations: readonly Operation[]): DisruptionViolation[] {
+  return operations.flatMap(({ inputs, fileChanges }) => {
+    const limit = fileChanges && effectiveDisruptionLimit(inputs.maxDisruption);
+    const effects = fileChanges?.effects ?? [];
+    const isExceeded = limit !== undefined && effects.some((effect) => exceedsLimit(effect, limit));
+    return isExceeded ? [{ ids: [String(inputs.resourceId)], limit, effects }] : [];
+  });
 }
 
 /**

@@ -1,5 +1,4 @@
 /** The resource type behind `PostfixConfiguration`. */
-import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import type { FilesNode } from "../../files/inspect";
 import type { NodeRollout } from "../../files/nodeRollout";
@@ -46,6 +45,7 @@ import { compareTablesCommand } from "../../postfix/maps";
 import { redirectParameters } from "../../postfix/tableRedirects";
 import { temporarySettings } from "../../postfix/temporarySettings";
 import { deleteDroppedFiles } from "./droppedFiles";
+import { withMailChanges } from "./mailChanges";
 import { recordPartlyKnownFiles } from "./plannedPostfix";
 import { reportingLeftovers } from "./leftovers";
 import { warnOfRefusingHops } from "../../await/nextHops";
@@ -64,14 +64,8 @@ import { changedInputs } from "../../lifecycle/changedInputs";
 import { changeKey } from "../../lifecycle/context";
 import { mapDefaults, postfixFileDefaults } from "../../plan/permissions";
 import { withDeclaredModes, withoutFormerDefaults, withPostfixPermissions } from "./permissions";
-import {
-  filesLifecycle,
-  limitRolloutDisruption,
-  type DeclaredFiles,
-  type FilesOutputs,
-  isServiceStopped,
-} from "./lifecycle";
-import { connection, flag, id, ip, unit, unknownValue } from "../../lifecycle/schema";
+import { filesLifecycle, type DeclaredFiles, type FilesOutputs, isServiceStopped } from "./lifecycle";
+import { connection, flag, id, ip, unit } from "../../lifecycle/schema";
 import { postfixSchema, checkDuplicateFiles } from "./postfixSchema";
 import { findServerProviders } from "./postfixServers";
 import { isServingRelay, lookForServingRelay } from "./servingRelay";
@@ -209,13 +203,13 @@ const inspectionCommands = (instance: string, folder: string): string[][] => [
 ];
 
 function declareChange(session: ClusterSession, inputs: Inputs, previous?: Inputs): DeclaredFiles {
-  if (!previous || !isCertificateOnly()) return declareFiles(session, inputs);
+  if (!previous || !isCertificateOnly()) return declareFiles(session, inputs, previous);
   const current = { ...inputs, addedSettings: previous.addedSettings };
   const before = declareFiles(session, { ...current, tls: previous.tls });
   return onlyCertificate(postfixConfigFolder(instanceOfUnit(inputs.unit)), declareFiles(session, current), before);
 }
 
-function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
+function declareFiles(session: ClusterSession, inputs: Inputs, previous?: Inputs): DeclaredFiles {
   const { resourceId, service, address, requires = [] } = inputs;
   const instance = instanceOfUnit(inputs.unit);
   const folder = postfixConfigFolder(instance);
@@ -235,7 +229,8 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     withPostfixPermissions(session, changeKey(postfixConfiguration, inputs), postfix, nodes);
   const wanted: DeclaredFiles["wanted"] = (target, others = []) =>
     planPostfixFiles(resourceId, postfixOn([target, ...others]), parseNodePostfix(resourceId, target));
-  return {
+  const hold = (node: NodeRollout) => holdCommand(instance, node.files, pathsAtStake(node), session.connection);
+  const declared: DeclaredFiles = {
     session,
     resource: resourceId,
     fileSet: { key: `postfixConfiguration-${resourceId}`, readers: readersOfFiles(service, [main]) },
@@ -302,14 +297,22 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     },
     activation: (node, reports) => ({
       ...planActivation(session, inputs, node, reports),
-      hold: holdCommand(instance, node.files, pathsAtStake(node), session.connection),
+      hold: hold(node),
       // Without a service that it requires, a session can end an smtpd, and the master then throttles the port.
       isServing:
         isServing(session, inputs, node.at) &&
         requires.every((required) => node.at.nodesRunning(required).includes(node.at.node)),
     }),
-    permit: limitRolloutDisruption(resourceId, inputs.maxDisruption, service),
   };
+  return withMailChanges(declared, {
+    postfix,
+    previous,
+    service,
+    hold,
+    maxDisruption: inputs.maxDisruption,
+    secretPaths: session.deployment.secretPaths.get(changeKey(postfixConfiguration, inputs)) ?? [],
+    isServing: (at) => isServing(session, inputs, at),
+  });
 }
 
 function serverExpectation(
@@ -496,22 +499,7 @@ function outputWithoutWarnings(report: CommandReport | undefined): string {
     .join("\n");
 }
 
-/** A change restarts Postfix if it may affect a parameter that Postfix reads only at its start. Otherwise it reloads. */
-function estimateDisruption(
-  status: ClusterStatus,
-  { main, service }: Properties,
-  previous: Properties | undefined,
-): Disruption {
-  if (isServiceStopped(status, service)) return "none";
-  if (main === unknownValue) return "restart";
-  const startupValues = (parameters: unknown): unknown[] =>
-    restartRequiredParameters.map((name) => (parameters as Properties | undefined)?.[name]);
-  // A node that has drifted, or has missed an update, may differ in one of those parameters.
-  const hasOutdatedNode = [previous?.drift, previous?.pendingNodes].some(
-    (nodes) => Object.keys(nodes ?? {}).length > 0,
-  );
-  const setsAny = startupValues(main).some((value) => value !== undefined);
-  return isDeepStrictEqual(startupValues(main), startupValues(previous?.main)) && !(hasOutdatedNode && setsAny)
-    ? "reload"
-    : "restart";
+/** A change that the nodes have not been asked about may reset sessions or restart Postfix. */
+function estimateDisruption(status: ClusterStatus, { service }: Properties): Disruption {
+  return isServiceStopped(status, service) ? "none" : "restart";
 }

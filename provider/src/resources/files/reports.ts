@@ -4,6 +4,8 @@ import { isFilesPlanEmpty, type FilesPlan } from "../../plan/files";
 import type { ClusterSession } from "../../session/clusterSession";
 import { isPackageFile } from "../../model/files";
 import { groupEntries } from "../../common/groups";
+import { indent } from "../../common/reporter";
+import { encodeFileChanges, formatFileChanges } from "../../preview/fileChanges";
 import { describeDiscardedContent } from "./discardedContent";
 import { describeCopies } from "./foreignContent";
 import { describeSecretFiles } from "./permissions";
@@ -58,6 +60,22 @@ function describeWork({ inspection }: FilesNode, { paths }: FilesPlan): string {
   return phrases.join(" and ") || "only notify the service that reads the files";
 }
 
+/** Reports the summary of the changes. Returns false if the declaration has none. */
+function reportSummary(
+  { session, resource, summarize }: DeclaredFiles,
+  { nodePlans }: RolloutPlan,
+): boolean {
+  const nodesOf = (plans: typeof nodePlans): string[] => plans.map(({ target }) => target.node);
+  const summary = summarize?.(nodesOf(nodePlans), nodesOf(nodePlans.filter(({ plan }) => !isFilesPlanEmpty(plan))));
+  if (!summary) return false;
+  const { pulumi, reporter } = session;
+  reporter.preview(resource, `for ${summary.reader}, this means:\n${indent(formatFileChanges(summary).join("\n"))}`);
+  // The output of "pulumi preview --json" may become the `--plan` of our command.
+  if (pulumi.isForCliPreview() || pulumi.engine?.cliArguments()?.some((word) => ["--json", "-j"].includes(word)))
+    reporter.note(resource, encodeFileChanges(summary));
+  return true;
+}
+
 export function reportPlannedChanges(
   declared: DeclaredFiles,
   rolloutPlan: RolloutPlan,
@@ -74,7 +92,8 @@ export function reportPlannedChanges(
       ]),
   );
   const parts = [...nodesByWork].map(([work, nodes]) => `${work} on ${nodes.join(", ")}`);
-  session.reporter.preview(resource, `this change will ${parts.join("; ") || "not replace any file"}.`);
+  if (!reportSummary(declared, rolloutPlan))
+    session.reporter.preview(resource, `this change will ${parts.join("; ") || "not replace any file"}.`);
   const additions = nodePlans.flatMap(({ target, desired }) =>
     (desired.additions ?? []).map((text): [string, string] => [text, target.node]),
   );

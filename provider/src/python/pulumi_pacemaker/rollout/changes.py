@@ -4,9 +4,9 @@ import os
 import re
 import shutil
 import tempfile
-from typing import Dict, Optional, Set, Tuple
+from typing import Dict, List, Optional, Set, Tuple
 
-from pulumi_pacemaker.postfix.configuration import Configuration, label, read_despite_tables
+from pulumi_pacemaker.postfix.configuration import Configuration, label, ports_of, read_despite_tables
 
 # By path: the file that will take its place, or None if it will be removed.
 Replacements = Dict[str, Optional[str]]
@@ -74,3 +74,8 @@ def needs_new_main(old: Configuration, new: Configuration) -> bool:
 
     differs = {name for name in LISTENING_PARAMETERS if old.settings[name] != new.settings[name]}
     return "master_service_disable" in differs or bool(differs and ports(new) - ports(old))
+
+
+def ports_to_reset(old: Configuration, new: Configuration, replacements: Replacements) -> List[int]:
+    """Returns the ports whose sessions a rollout ends."""
+    return ports_of(old) if not needs_new_main(old, new) and mixes_in_sessions(old, new, replacements) else []

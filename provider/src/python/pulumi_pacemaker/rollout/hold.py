@@ -17,11 +17,10 @@ from typing import Iterator, List
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.base.log import log, log_exception
 from pulumi_pacemaker.base.owners import Process
-from pulumi_pacemaker.postfix.configuration import ports_of
 from pulumi_pacemaker.postfix.master import master_of
 from pulumi_pacemaker.postfix.reload import end_removed_services
 from pulumi_pacemaker.rollout import sessions
-from pulumi_pacemaker.rollout.changes import Replacements, mixes_in_sessions, needs_new_main, read_both
+from pulumi_pacemaker.rollout.changes import Replacements, needs_new_main, ports_to_reset, read_both
 from pulumi_pacemaker.rollout.daemons import (
     await_rest,
     children_of,
@@ -125,7 +124,7 @@ def hold(folder: str, replacements: Replacements) -> bool:
         # Each new daemon would wait until main.cf is more than a second old.
         written = min(os.stat(main).st_mtime, time.time() - 2)
         os.utime(main, (written, written), follow_symlinks=False)
-    ports = ports_of(old) if mixes_in_sessions(old, new, replacements) else []
+    ports = ports_to_reset(old, new, replacements)
     with contextlib.ExitStack() as stack:
         if ports:
             stack.enter_context(sessions.paused(master, ports))
