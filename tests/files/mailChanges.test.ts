@@ -70,7 +70,10 @@ const withMain = (old: string, next: string, node = "one") => nodeWith(node, { "
 
 test("a change is printed once, and names nodes only where they differ", () => {
   const next = "biff = no\nrelayhost =\nmail_name = \x1b[2J\n";
-  const nodes = [withMain("biff = yes\nrelayhost = a\nx = 1\n", next), withMain("biff = yes\nrelayhost = b\n", next, "two")];
+  const nodes = [
+    withMain("biff = yes\nrelayhost = a\nx = 1\n", next),
+    withMain("biff = yes\nrelayhost = b\n", next, "two"),
+  ];
   assert.deepEqual(review(nodes).lines, [
     "parameter biff: yes => no",
     "parameter mail_name: (not set) => \\x1b[2J",
@@ -91,7 +94,13 @@ test("both values of a setting are hidden if one is a secret by its form, its us
     "master.cf": "out unix - - y - - smtp\n",
   };
   const { lines } = review([nodeWith("one", old, next)], { secrets: ["Tiger  x"], secretPaths: [["main", "b"]] });
-  const hidden = ["parameter a", "parameter b", "parameter login", "parameter smtp_sasl_password_maps", "service out/unix"];
+  const hidden = [
+    "parameter a",
+    "parameter b",
+    "parameter login",
+    "parameter smtp_sasl_password_maps",
+    "service out/unix",
+  ];
   assert.deepEqual(
     lines!.slice(0, -1),
     hidden.map((name) => `${name}: [secret] => [secret]`),
@@ -135,14 +144,22 @@ for (const [words, allowing, refusing, given] of [
   ["is neither reloaded nor restarted", "none", undefined, { activation: { argv: [] } }],
   ["is neither reloaded nor restarted", "none", undefined, { isServing: () => false }],
   ["reloads on one", "reload", "none", { activation: held }],
-  ["reloads and resets open sessions on one", "restart", "reload", { activation: held, answer: { resetsSessions: true } }],
+  [
+    "reloads and resets open sessions on one",
+    "restart",
+    "reload",
+    { activation: held, answer: { resetsSessions: true } },
+  ],
   ["reloads and resets open sessions on one", "restart", "reload", { activation: held, answer: "fails" }],
   ["restarts on one", "restart", "reload", { activation: { argv: [], byCluster: () => Promise.resolve() } }],
 ] as const)
   test(`Postfix ${words}, which needs the limit "${allowing}" (${Object.keys(given).join(", ")})`, () => {
     assert.equal(review(nodes, { ...given, maxDisruption: allowing }).lines!.at(-1), `Postfix ${words}.`);
     for (const isUpdate of refusing ? [false, true] : [])
-      assert.throws(() => review(nodes, { ...given, isUpdate, maxDisruption: refusing }), new RegExp(`mail ${words}\n`));
+      assert.throws(
+        () => review(nodes, { ...given, isUpdate, maxDisruption: refusing }),
+        new RegExp(`mail ${words}\n`),
+      );
   });
 
 test("an update asks the nodes only if its limit forbids a reset that is possible", () => {

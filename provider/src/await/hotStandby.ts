@@ -93,10 +93,10 @@ export async function waitForHotStandby(
     if (!started || hasServiceFailed) throw error;
     // The service may have started since. Each member of the group waits for it, and so does the group.
     if (missingNodes.length > 0 && session.reporter.isFirst("missing instances", service, ...missingNodes))
-    session.reporter.warn(
-      label,
-      `${service} does not run on ${missingNodes.join(", ")}, so the address cannot move there:\n${formatDiagnostics(await explain(status))}`,
-    );
+      session.reporter.warn(
+        label,
+        `${service} does not run on ${missingNodes.join(", ")}, so the address cannot move there:\n${formatDiagnostics(await explain(status))}`,
+      );
     return started;
   }
 }

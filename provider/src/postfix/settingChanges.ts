@@ -69,9 +69,7 @@ export function findSettingChanges(
   const hidden = new Set(byNode.flat().flatMap((change) => (isSecret(change) ? change.name : [])));
   return byNode.map((changes) =>
     changes.map((change) =>
-      hidden.has(change.name)
-        ? { ...change, old: change.old && hiddenValue, new: change.new && hiddenValue }
-        : change,
+      hidden.has(change.name) ? { ...change, old: change.old && hiddenValue, new: change.new && hiddenValue } : change,
     ),
   );
 }

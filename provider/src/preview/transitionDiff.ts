@@ -61,7 +61,7 @@ const actionByEffect = {
   restarts: "restart",
   moves: "move",
   reloads: "reload",
-"resets sessions": "reload",
+  "resets sessions": "reload",
   "is promoted": "promote",
   "is demoted": "demote",
   "is blocked": "stop",

@@ -75,17 +75,20 @@ test(`the previews of a change of Postfix's configuration (${suite})`, async (t)
     assert.deepEqual(await onEveryNode(lab, "postconf -h relay_domains"), everywhere(lab, "a.test\n"));
   });
 
-  await t.test("a change on one node is shown for that node, and needs no reload where Postfix is stopped", async () => {
-    project.writeProgram(program(false, { maxDisruption: "none" }));
-    succeeded(await project.up());
-    const passive = lab.nodes.find(({ name }) => name !== node)!.name;
-    await onEveryNode(lab, `test "$(uname -n)" != ${passive} || postconf -e relay_domains=x.test`);
-    succeeded(await project.refresh());
-    const { code, stdout, stderr } = await runPreviewCommand(project, ["--max-disruption", "none"]);
-    assert.equal(code, 0, stdout + stderr);
-    assert.match(
-      stdout,
-      new RegExp(`changed\n +parameter relay_domains on ${passive}: x.test => a.test\n +Postfix is neither reloaded`),
-    );
-  });
+  await t.test(
+    "a change on one node is shown for that node, and needs no reload where Postfix is stopped",
+    async () => {
+      project.writeProgram(program(false, { maxDisruption: "none" }));
+      succeeded(await project.up());
+      const passive = lab.nodes.find(({ name }) => name !== node)!.name;
+      await onEveryNode(lab, `test "$(uname -n)" != ${passive} || postconf -e relay_domains=x.test`);
+      succeeded(await project.refresh());
+      const { code, stdout, stderr } = await runPreviewCommand(project, ["--max-disruption", "none"]);
+      assert.equal(code, 0, stdout + stderr);
+      assert.match(
+        stdout,
+        new RegExp(`changed\n +parameter relay_domains on ${passive}: x.test => a.test\n +Postfix is neither reloaded`),
+      );
+    },
+  );
 });

@@ -91,7 +91,12 @@ simulation on that copy. The cluster is not changed.
         throw error;
       })
       .then((connection) =>
-        runPreview(cli, connection, { format, plan, svg, showsEntries, maxDisruption, survives, stack, cwd }, { ...output, out }),
+        runPreview(
+          cli,
+          connection,
+          { format, plan, svg, showsEntries, maxDisruption, survives, stack, cwd },
+          { ...output, out },
+        ),
       )
       .catch((error: unknown) => {
         if (!isPrinted) printFailure(format, [(error as Error).message], output);

@@ -86,7 +86,11 @@ export function withMailChanges(declared: DeclaredFiles, mail: MailRollout): Dec
       const answer = parseAnswer(report);
       // A failed question counts as the worse answer.
       const resetsSessions = answer?.resetsSessions ?? report !== undefined;
-      reviews.set(node.at.node, { node, answer, effect: findEffect(activation, mail.isServing(node.at), resetsSessions) });
+      reviews.set(node.at.node, {
+        node,
+        answer,
+        effect: findEffect(activation, mail.isServing(node.at), resetsSessions),
+      });
       return activation;
     },
     permit({ node }) {
@@ -138,7 +142,9 @@ function isMarkedSecret({ postfix, previous }: MailRollout, path: string, secret
   return [postfix, previous]
     .flatMap((inputs) => Object.entries({ ...inputs?.maps, ...inputs?.files }))
     .filter(([name]) => resolvePostfixPath(postfix.folder, name) === path)
-    .some(([, file]) => Object.entries(file).some(([field, text]) => isSource(field) && secrets.includes(String(text))));
+    .some(([, file]) =>
+      Object.entries(file).some(([field, text]) => isSource(field) && secrets.includes(String(text))),
+    );
 }
 
 const isSource = (field: string): boolean => field === "content" || field === "path";
@@ -146,8 +152,12 @@ const isSource = (field: string): boolean => field === "content" || field === "p
 const rank = ({ kind }: Change): number => ["parameter", "service", "table", "file"].indexOf(kind);
 
 function parseAnswer(report: CommandReport | undefined): Review["answer"] {
-  // Warnings of Postfix's tools may come first.
-  return report?.code === 0 ? answerSchema.parse(JSON.parse(report.words.trim().split("\n").at(-1)!)) : undefined;
+  try {
+    // Warnings of Postfix's tools may come first.
+    return report?.code === 0 ? answerSchema.parse(JSON.parse(report.words.trim().split("\n").at(-1)!)) : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function findEffect(

@@ -61,10 +61,7 @@ function describeWork({ inspection }: FilesNode, { paths }: FilesPlan): string {
 }
 
 /** Reports the summary of the changes. Returns false if the declaration has none. */
-function reportSummary(
-  { session, resource, summarize }: DeclaredFiles,
-  { nodePlans }: RolloutPlan,
-): boolean {
+function reportSummary({ session, resource, summarize }: DeclaredFiles, { nodePlans }: RolloutPlan): boolean {
   const nodesOf = (plans: typeof nodePlans): string[] => plans.map(({ target }) => target.node);
   const summary = summarize?.(nodesOf(nodePlans), nodesOf(nodePlans.filter(({ plan }) => !isFilesPlanEmpty(plan))));
   if (!summary) return false;

@@ -23,7 +23,9 @@ export function findTables(
 ): Table[] {
   const { folder } = postfix;
   const allUses = settings.flatMap(({ main, master }) => findTableUses(main, master, { config_directory: folder }));
-  const types = new Map(Object.entries(postfix.maps).map(([name, map]) => [resolvePostfixPath(folder, name), map.type]));
+  const types = new Map(
+    Object.entries(postfix.maps).map(([name, map]) => [resolvePostfixPath(folder, name), map.type]),
+  );
   return files.flatMap(({ path, mode, secrecy }) => {
     const uses = allUses.filter((use) => use.path === path);
     const formats = [formatOfTableType(types.get(path) ?? ""), ...uses.map(formatOfUse)];
