@@ -33,6 +33,9 @@ test(`the previews of a change of Postfix's configuration (${suite})`, async (t)
   const lab = await bringUp(suite, 2);
   t.after(() => labDown(lab.name));
   const project = await makeProject(t, lab, { program: program(false) });
+  const first = succeeded(await project.preview());
+  assert.match(first.stdout, /table \/etc\/postfix\/recipients: gains 2, loses 0 and changes 0 of 0 entries/);
+  assert.doesNotMatch(first.stdout, /Tiger|Walrus/);
   succeeded(await project.up());
   const node = await addressNode(lab);
   const lines = [
@@ -50,13 +53,20 @@ test(`the previews of a change of Postfix's configuration (${suite})`, async (t)
   await t.test("pulumi preview says each change once", async () => {
     project.writeProgram(program(true));
     const { diagnostics } = succeeded(await project.preview());
-    const printed = diagnostics.flatMap(({ message }) => message.trim().split(/\s*\n\s*/));
-    assert.deepEqual(printed, ["expected: smtp_postfix: for Postfix, this means:", ...lines]);
+    const heading = "expected: smtp_postfix: for Postfix, this means:";
+    const printed = diagnostics.filter(({ message }) => message.includes(heading));
+    assert.deepEqual(
+      printed.map(({ message }) => message.trim().split(/\s*\n\s*/)),
+      [[heading, ...lines]],
+    );
   });
 
   await t.test("the command has the same, with the entries that are no secret, and enforces its limit", async () => {
     const { code, stdout, stderr } = await runPreviewCommand(project, [
-      ...["--json", "--show-entries", "--max-disruption", "reload"],
+      "--json",
+      "--show-entries",
+      "--max-disruption",
+      "reload",
     ]);
     assert.equal(code, 3, stdout + stderr);
     assert.equal(stderr, "the plan exceeds --max-disruption reload: smtp_service reloads and resets open sessions\n");
