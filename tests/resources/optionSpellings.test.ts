@@ -76,7 +76,7 @@ describe("a format 2 state with an option value that the CIB spells differently"
     for (const priority of [1, 2])
       ({ outs: last } = await floatingIp.update("web", last, inputs({ flush_routes: "no" }, { meta: { priority } })));
     assert.deepEqual(options(), { ip, flush_routes: "false" });
-    assert.equal(stderr.text, warning.repeat(2));
+    assert.equal(stderr.text, warning);
   });
 
   test("writes a change of that option, and sets exactOptions", async () => {

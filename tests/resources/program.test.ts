@@ -13,7 +13,7 @@ import {
   systemdResource,
 } from "../support/provider";
 import { transact } from "../../provider/src/cluster/transaction/transact";
-import { sessionFor } from "../support/deployment";
+import { sessionFor, startRun } from "../support/deployment";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 
 const stderr = captureStderr();
@@ -70,12 +70,10 @@ const without =
 
 test("warns in each run of a waiting member whose group is not declared", async () => {
   const { b, web } = declarations();
-  let runs = 0;
   const check = async (isNew: boolean, groups: string[]) => {
     stderr.text = "";
-    // Each run is a process of its own, and looks by itself.
-    const connection = { ...b.connection, user: `run-${(runs += 1)}` };
-    const wanted = { ...b, connection };
+    startRun();
+    const wanted = { ...b };
     const given = { ...wanted, __manifest: encodeManifest({ groups }) };
     const { inputs } = await floatingIp.check(isNew ? {} : wanted, given);
     assert.deepEqual(inputs, wanted);

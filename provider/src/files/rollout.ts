@@ -86,6 +86,8 @@ export interface Rollout {
   readonly watchedCluster?: ClusterReader | undefined;
   /** Commands that run on the staged copy, and whose output is passed to `accept` and `activation`. */
   readonly reports?: readonly (readonly string[])[];
+  /** Returns further reports for one node. Their output follows that of `reports`. */
+  readonly nodeReports?: (node: NodeRollout) => readonly (readonly string[])[];
   /**
    * Validates the reports of a node. It is called for every node before any file is replaced.
    *
@@ -286,18 +288,18 @@ interface UpdatedNode {
  * @param isTrial whether to run only the checks, without leaving staged files
  */
 async function stageOnAllNodes(
-  { resource, folders, checks, view, trial, reports = [] }: Rollout,
+  { resource, folders, checks, view, trial, reports = [], nodeReports }: Rollout,
   nodes: readonly NodeRollout[],
   isTrial: boolean,
 ): Promise<ReadonlyMap<NodeRollout, readonly CommandReport[]>> {
   const outcomes = await Promise.allSettled(
-    nodes.map(({ at, files, paths, builds, fileChecks = [] }) =>
+    nodes.map(({ at, files, paths, builds, fileChecks = [] }, index) =>
       stageFiles(at.target, at.node, {
         files,
         paths,
         folders,
         builds,
-        reports,
+        reports: [...reports, ...(nodeReports?.(nodes[index]!) ?? [])],
         isTrial,
         checks: [...fileChecks, ...checks],
         view: view?.(paths, builds),

@@ -125,15 +125,16 @@ async function previewResource(
   }
   const isShown = !pulumi.isForCliPreview();
   const hasWork = isUnfinished(type, previous) || hasAddedHosts(type, previous, inputs) || touchesCluster(changed);
-  if (session && hasWork && isShown && !isRefresh(session))
-    await type.previewChange({ session, inputs, previous, isReplacement });
-
   // `check` skips unchanged inputs, so an unfinished file rollout has had no preflight check yet.
   const resumesRollout = hasWork && !touchesCluster(changed) && type.traits.managesFiles;
   if (session && resumesRollout) {
     const refusal = await runPreflight(session, type, inputs, previous);
     if (refusal) throw errorWithoutStack(messageOf(refusal));
   }
+
+  // Our command cannot simulate files, so it needs the provider's report on them.
+  if (session && hasWork && (isShown || type.traits.managesFiles) && !isRefresh(session))
+    await type.previewChange({ session, inputs, previous, isReplacement });
 
   if (!isShown || holdsUnknown(previous)) return;
   const current = sessionIfKnown(deployment, inputs) ?? deployment.session(previous.connection);

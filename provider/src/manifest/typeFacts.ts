@@ -44,6 +44,8 @@ export interface PredictionRequest {
   readonly verb: Verb;
   /** Whether the operation would at most change the state. */
   readonly isUnchanged: boolean;
+  /** Whether the provider has reported what the operation changes on the nodes, with its effects. */
+  readonly isReviewed?: boolean;
   /** The status of the shadow cluster at this point of the dry run. */
   readonly status: ClusterStatus;
   readonly inputs: Properties;

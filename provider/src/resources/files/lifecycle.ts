@@ -15,6 +15,7 @@ import type { ClusterStatus } from "../../model/status";
 import { RolloutRecord } from "../../files/record";
 import { sameIdReplacementInputs } from "../../lifecycle/replacements";
 import { findNodesOnRecord, findUnlistedNodes, forgetFiles, readMarkedNodes, writeRevisions } from "./outdatedNodes";
+import { keepCheckedPlan, takeCheckedPlan } from "./checkedPlans";
 import { describeRestoration, findRewrittenPaths } from "./discardedContent";
 import { keepCopies } from "../../files/copies";
 import {
@@ -85,13 +86,14 @@ async function preflightFiles(session: ClusterSession, declared: DeclaredFiles, 
   const rolloutPlan = await planRollout(declared);
   const { open: outdated } = buildNodeRollouts(declared, rolloutPlan);
   await checkRollout(declared, outdated);
-  if (isNew && !session.pulumi.previewWasShown()) reportPlannedChanges(declared, rolloutPlan, undefined);
+  if (!isNew) keepCheckedPlan(declared, rolloutPlan);
+  else if (!session.pulumi.previewWasShown()) reportPlannedChanges(declared, rolloutPlan, undefined);
 }
 
 /** Reports which files a change will write. It never throws. */
-async function previewFiles(declared: DeclaredFiles, previous: PreviousRollout): Promise<void> {
+async function previewFiles(given: DeclaredFiles, previous: PreviousRollout): Promise<void> {
   try {
-    const rolloutPlan = await planRollout(declared);
+    const [declared, rolloutPlan] = takeCheckedPlan(given) ?? [given, await planRollout(given)];
     reportPlannedChanges(declared, rolloutPlan, previous);
     warnOfDiscardedContent(declared, rolloutPlan, previous);
   } catch {
@@ -230,11 +232,16 @@ type EstimateDisruption = (status: ClusterStatus, inputs: Properties, previous: 
 
 function filesOutsideCib(estimateDisruption: EstimateDisruption): OutsideCib {
   return {
-    predict({ verb, isUnchanged, status, inputs, previous }) {
+    predict({ verb, isUnchanged, isReviewed, status, inputs, previous }) {
       if (isUnchanged) return { outcome: "unchanged" };
       // Deleting the resource leaves its files on the nodes.
       if (verb === "delete") return { outcome: "deleted" };
       const drifted = Object.keys(previous?.drift ?? {});
+      if (isReviewed)
+        return {
+          outcome: verb === "create" ? "created" : "changed",
+          ...(drifted.length > 0 && { why: `it discards what was changed in these files on ${drifted.join(", ")}` }),
+        };
       return {
         outcome: "not looked at",
         why:

@@ -8,6 +8,7 @@ import type { ClusterStatus } from "../../model/status";
 import type { RecordedFiles } from "./outdatedNodes";
 import { PacemakerError } from "../../common/errors";
 import type { ForeignFiles } from "../../files/copies";
+import type { FileChanges } from "../../preview/fileChanges";
 import { findForeignFiles } from "./foreignContent";
 
 /** The files that a resource declares, and how to check and activate them. */
@@ -34,6 +35,8 @@ export interface DeclaredFiles extends Rollout, RecordedFiles {
   readonly wanted: (node: FilesNode, others?: readonly FilesNode[]) => DesiredFiles;
   /** For a rollout of only some of the declared files: whether a node differs in the others. */
   readonly lacksOtherFiles?: (node: FilesNode) => boolean;
+  /** Returns what the rollout changes, if the checks of a preview have run on the outdated nodes. */
+  readonly summarize?: (nodes: readonly string[], outdated: readonly string[]) => FileChanges | undefined;
   /** Runs when every reachable node has the files. It gets the nodes as they were before. */
   readonly afterRollout?: (nodes: readonly FilesNode[]) => Promise<void>;
 }
