@@ -92,6 +92,8 @@ export interface Rollout {
   readonly watchedCluster?: ClusterReader | undefined;
   /** Commands that run on the staged copy, and whose output is passed to `accept` and `activation`. */
   readonly reports?: readonly (readonly string[])[];
+  /** Returns further reports for one node. Their output follows that of `reports`. */
+  readonly nodeReports?: (node: NodeRollout) => readonly (readonly string[])[];
   /**
    * Validates the reports of a node. It is called for every node before any file is replaced.
    *
@@ -296,7 +298,7 @@ interface UpdatedNode {
  * @param isTrial whether to run only the checks, without leaving staged files
  */
 async function stageOnAllNodes(
-  { resource, folders, checks, view, trial, isDataOnly, reports = [] }: Rollout,
+  { resource, folders, checks, view, trial, isDataOnly, reports = [], nodeReports }: Rollout,
   nodes: readonly NodeRollout[],
   isTrial: boolean,
 ): Promise<ReadonlyMap<NodeRollout, readonly CommandReport[]>> {
@@ -309,7 +311,7 @@ async function stageOnAllNodes(
         all,
         folders,
         builds,
-        reports: isDataOnly?.(node) && !isTrial ? [] : reports,
+        reports: isDataOnly?.(node) && !isTrial ? [] : [...reports, ...(nodeReports?.(node) ?? [])],
         isTrial,
         checks: [...fileChecks, ...(isDataOnly?.(node) ? [] : checks)],
         view: view?.(paths, builds),

@@ -11,7 +11,7 @@ import { likelySecrets } from "../model/secrets";
 export type SecretPaths = readonly (readonly string[])[];
 
 /** The inputs that are secret only by being a part of something secret, and that a diagnosis has to name. */
-const publicNames = ["connection", "resourceId", "owner", "group", "mode"];
+const publicNames = ["connection", "resourceId", "owner", "group", "mode", "format"];
 
 /** Returns the texts that the program has marked as secret. */
 export function declaredSecrets(properties: Properties, paths: SecretPaths): string[] {
