@@ -1,4 +1,4 @@
-/** The same job by Ansible's modules for Pacemaker, those of the collection community.general. */
+/** The same jobs by Ansible: a stack by the modules of the collection community.general, and a changed table. */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -34,12 +34,27 @@ const playbook = (lab: Lab) => `
         resource_argument: {argument_action: group, argument_option: [smtp-stack]}
 `;
 
+const tablePlaybook = `
+- hosts: nodes
+  gather_facts: false
+  tasks:
+    - ansible.builtin.copy: {src: recipients, dest: /srv/recipients, mode: "0644"}
+    - ansible.builtin.command: postmap /srv/recipients
+`;
+
+export interface Playbooks {
+  readonly smtp: () => Promise<void>;
+  readonly tableFile: string;
+  /** Copies `tableFile` to each node and builds it there. `run` runs a command in the lab's network. */
+  readonly table: <Result>(run: (argv: string[]) => Promise<Result>) => Promise<Result>;
+}
+
 /** Says why where there is none. */
 export async function ansible(
   lab: Lab,
   cleanUp: (() => void)[],
   say: (line: string) => void,
-): Promise<{ smtp: () => Promise<void> } | undefined> {
+): Promise<Playbooks | undefined> {
   const bin = await install(say);
   if (bin === undefined) return undefined;
   const folder = mkdtempSync(join(tmpdir(), "pacemaker-bench-ansible-"));
@@ -48,30 +63,34 @@ export async function ansible(
     `${name} ansible_host=${address} ansible_user=${lab.user} ansible_ssh_private_key_file=${lab.privateKeyPath} ansible_python_interpreter=/usr/bin/python3`;
   writeFileSync(join(folder, "hosts"), `[nodes]\n${lab.nodes.map(host).join("\n")}\n[first]\n${lab.nodes[0]!.name}\n`);
   writeFileSync(join(folder, "smtp.yml"), playbook(lab));
+  writeFileSync(join(folder, "table.yml"), tablePlaybook);
   writeFileSync(
     join(folder, "ansible.cfg"),
     // One connection for all tasks of a host, and no file for each of them: what its documentation advises for speed.
     `[defaults]\ninventory = hosts\n[ssh_connection]\npipelining = true\nssh_args = -F /dev/null -o ControlMaster=auto ` +
       `-o ControlPersist=60s -o IdentitiesOnly=yes -o UserKnownHostsFile=${lab.knownHostsPath}\n`,
   );
+  /** Each run logs in anew. */
+  const play = <Result>(file: string, run: (argv: string[]) => Promise<Result>): Promise<Result> =>
+    run([
+      "env",
+      `--chdir=${folder}`,
+      `HOME=${folder}`,
+      "LC_ALL=C.UTF-8",
+      `PATH=${bin}:${process.env.PATH}`,
+      "ANSIBLE_LOCALHOST_WARNING=0",
+      "ansible-playbook",
+      file,
+    ]).finally(() => rmSync(join(folder, ".ansible", "cp"), { recursive: true, force: true }));
   return {
     async smtp() {
-      const { code, stdout, stderr } = await capture(
-        inNamespace(lab.namespace, [
-          "env",
-          `--chdir=${folder}`,
-          `HOME=${folder}`,
-          "LC_ALL=C.UTF-8",
-          `PATH=${bin}:${process.env.PATH}`,
-          "ANSIBLE_LOCALHOST_WARNING=0",
-          "ansible-playbook",
-          "smtp.yml",
-        ]),
-        { timeoutMs: 300_000 },
+      const { code, stdout, stderr } = await play("smtp.yml", (argv) =>
+        capture(inNamespace(lab.namespace, argv), { timeoutMs: 300_000 }),
       );
-      rmSync(join(folder, ".ansible", "cp"), { recursive: true, force: true });
       if (code !== 0) throw new Error(`ansible-playbook ended with ${code}: ${stdout}${stderr}`);
     },
+    tableFile: join(folder, "recipients"),
+    table: (run) => play("table.yml", run),
   };
 }
 

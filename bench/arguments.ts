@@ -3,6 +3,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { suites, type Suite } from "../lab";
 import type { Family } from "../lab/serviceNetwork";
+import { forms, groups, languages, type DailyOptions } from "./daily/options";
 import { twoNodeFaults, twoNodeSides, type TwoNodeFault, type TwoNodeSide } from "./twoNodesFigures";
 
 export const parts = [
@@ -27,6 +28,7 @@ export const parts = [
   "preview",
   "preview-changes",
   "size",
+  "daily",
 ] as const;
 export type Part = (typeof parts)[number];
 
@@ -54,6 +56,7 @@ export interface BenchOptions {
   clusters: number;
   /** How many rounds of concurrent writers. */
   writerRounds: number;
+  daily: DailyOptions;
   /** The lab is left up at the end, and one that is up is used. */
   keep: boolean;
   /** Where results.json and results.svg go. */
@@ -87,6 +90,8 @@ results.svg and the tables of docs/reference/measurements.md.
                      preview          a preview of new addresses
                      preview-changes  a preview of changed addresses (slow)
                      size             lint, status, graph and adopt of 300 and 3000 primitives (needs no lab)
+                     daily            updates and commands of a MailRelay with large tables, queues and logs. Its
+                                      figures are only printed, and a row that fails gives the exit code 1 (slow)
   --rounds N       how often each is measured (5; "drill", "intake", "moves", "two-nodes", "replication" and
                    "fencing": 3)
   --rows LIST      for "two-nodes", with --out: only the faults whose names contain one of these texts (all)
@@ -99,6 +104,18 @@ results.svg and the tables of docs/reference/measurements.md.
                    "scale" creates them once, and with Pulumi alone
   --clusters N     for "clusters" (10)
   --writers N      rounds of "writers" (200)
+  --groups LIST    for "daily": only these groups of rows (all)
+                     line        one new line among 5,000, by path and as text, beside Ansible
+                     updates     each kind of update and preview, with 5,000, 50,000 and 500,000 entries
+                     commands    status, explain --check and lint, with the same tables
+                     large       one new line among 5,000, 200,000 and 2,000,000, by path
+                     large-text  one new line among 5,000 and 200,000, as text
+                     standby     standby and unstandby of the active node
+                     queues      queues, queues --list and explain, with 1,000, 10,000 and 100,000 messages
+                     trace       trace in 10 MB, 100 MB and 1 GB of log, beside grep
+  --table FORM     for "daily": path or text, in the groups that name no form (path)
+  --language NAME  for "daily": typescript or javascript, of the relay's program and the empty one (typescript)
+  --shrink N       for "daily": divide every size by N (1)
   --suite NAME     bookworm or trixie (bookworm)
   --out FOLDER     where results.json and results.svg go (bench; of another suite, bench/SUITE). With any
                    folder but bench, docs/reference/measurements.md stays as it is
@@ -121,6 +138,10 @@ export function parseArguments(words: readonly string[]): BenchOptions {
       sizes: { type: "string", default: "10,100,300" },
       clusters: { type: "string", default: "10" },
       writers: { type: "string", default: "200" },
+      groups: { type: "string", default: groups.join(",") },
+      table: { type: "string", default: "path" },
+      language: { type: "string", default: "typescript" },
+      shrink: { type: "string", default: "1" },
       suite: { type: "string", default: "bookworm" },
       out: { type: "string" },
       keep: { type: "boolean", default: false },
@@ -151,6 +172,12 @@ export function parseArguments(words: readonly string[]): BenchOptions {
     sizes: values.sizes.split(",").map((size) => count("--sizes", size)),
     clusters: count("--clusters", values.clusters),
     writerRounds: count("--writers", values.writers),
+    daily: {
+      groups: values.groups.split(",").map((name) => oneOf("--groups", groups, name)),
+      form: oneOf("--table", forms, values.table),
+      language: oneOf("--language", languages, values.language),
+      shrink: count("--shrink", values.shrink),
+    },
     keep: values.keep,
     out: resolve(values.out ?? folderOf(suite)),
   };
@@ -166,6 +193,12 @@ function faultsNamedBy(texts: readonly string[]): TwoNodeFault[] {
     if (!twoNodeFaults.some((name) => name.includes(text)))
       throw new Error(`"${text}" is in none of ${twoNodeFaults.join(", ")}.`);
   return twoNodeFaults.filter((name) => texts.some((text) => name.includes(text)));
+}
+
+function oneOf<Name extends string>(option: string, names: readonly Name[], text: string): Name {
+  const name = names.find((one) => one === text);
+  if (!name) throw new Error(`${option} takes ${names.join(", ")}, not "${text}".`);
+  return name;
 }
 
 function count(option: string, text: string): number {

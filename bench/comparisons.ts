@@ -90,15 +90,18 @@ function prepareFirstUp({ name }: Lab, modules: Modules, cleanUp: (() => void)[]
   return Promise.resolve(benchmarks);
 }
 
-/** Both versions check one stack, which the commit has created. */
+/** Each version asks about a stack with its own state and agents: the commit creates it, and the working tree upgrades it. */
 async function prepareCheck(lab: Lab, modules: Modules, cleanUp: (() => void)[]): Promise<Benchmark[]> {
-  const measure = await prepareChecks(lab, modules.before, cleanUp);
-  return checkNames.flatMap((check) =>
-    versions.map((version) => {
-      const name = figureOf(check, version);
-      return { name, run: async () => ({ [name]: await measure(check, modules[version]) }) };
-    }),
-  );
+  const { deploy, measure } = await prepareChecks(lab, cleanUp);
+  return versions.map((version) => ({
+    name: figureOf("the checks", version),
+    async run() {
+      await deploy(modules[version], version === "before");
+      const figures: Record<string, number> = {};
+      for (const check of checkNames) figures[figureOf(check, version)] = await measure(check);
+      return figures;
+    },
+  }));
 }
 
 /**
@@ -145,7 +148,7 @@ export const comparisons = {
     { name: "up of 100 addresses", verb: "up", text: program(100) },
   ),
   first: { names: [firstUp], machines: bareMachines, prepare: prepareFirstUp },
-  check: { names: checkNames, prepare: prepareCheck },
+  check: { names: checkNames, machines: { nodes: 2 }, prepare: prepareCheck },
   intake: outageComparison(intakeFaults, intakeFigure, measureOutage, { prepareLab: prepareForIntake }),
   moves: outageComparison(Object.keys(plainFaults), (standby, fault) => `${standby}, ${fault}`, measurePlainFault),
   readme: {
@@ -169,7 +172,7 @@ Measures COMMIT and the working tree in turns on one lab, in 5 rounds by default
   --only speed    an up of an SmtpStack, and a preview of 300 addresses (default)
   --only creates  an up of the cold program, and one of 100 addresses
   --only first    the first up of the README's program on two bare machines, against that program of release 0.7.0
-  --only check    explain --check on the cold program while it is healthy, with --host and in its project
+  --only check    status and explain --check on the healthy cold program, with a table of 5,000 entries as text
   --only moves    the outages of a planned move, a kill and a hang, cold and hot (slow)
   --only readme   the same for the whole cold program, with a pulled cable, a dead port and its idle cost (slow)
   --only intake   the six outages of the part "intake" of npm run bench (slow)`;

@@ -6,6 +6,7 @@ import { parseArguments, usage, type BenchOptions, type Part } from "./arguments
 import { endRunning } from "../harness/cluster/pulumi";
 import { measureClusters } from "./clusters";
 import { costBenchmarks } from "./cost";
+import { dailyLabName, measureDaily } from "./daily/measure";
 import { measureOutages, shortTimeoutsBenchmark } from "./failover";
 import { formationBenchmarks } from "./formation";
 import { measureIntake } from "./intake";
@@ -53,6 +54,7 @@ const separateParts = [
   "replication",
   "fencing",
   "size",
+  "daily",
 ] as const;
 type SharedPart = Exclude<Part, (typeof separateParts)[number]>;
 const isShared = (part: Part): part is SharedPart => !separateParts.some((separate) => separate === part);
@@ -178,7 +180,7 @@ function takeDownOnSignals(options: BenchOptions, cleanUp: readonly (() => void)
       endRunning();
       say(`${signal}: taking down what is up`);
       const ours = labNames().filter((name) =>
-        /^bench-(bookworm|trixie|machines|virtual|ours|keepalived|c\d+)$/.test(name),
+        name === dailyLabName || /^bench-(bookworm|trixie|machines|virtual|ours|keepalived|c\d+)$/.test(name),
       );
       for (const name of options.keep ? [] : ours) labDownAtOnce(name, signal);
       for (const clean of cleanUp) clean();
@@ -208,8 +210,9 @@ async function main(): Promise<number> {
   const cleanUp: (() => void)[] = [];
   if (needsLab(options)) takeDownOnSignals(options, cleanUp);
   try {
-    await measure(options, cleanUp);
-    return 0;
+    const stored = options.only.filter((part) => part !== "daily");
+    if (stored.length > 0) await measure({ ...options, only: stored }, cleanUp);
+    return !options.only.includes("daily") || (await measureDaily(options, cleanUp, say)) ? 0 : 1;
   } finally {
     for (const clean of cleanUp.reverse()) clean();
   }
