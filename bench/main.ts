@@ -179,8 +179,8 @@ function takeDownOnSignals(options: BenchOptions, cleanUp: readonly (() => void)
     process.once(signal, () => {
       endRunning();
       say(`${signal}: taking down what is up`);
-      const ours = labNames().filter((name) =>
-        name === dailyLabName || /^bench-(bookworm|trixie|machines|virtual|ours|keepalived|c\d+)$/.test(name),
+      const ours = labNames().filter(
+        (name) => name === dailyLabName || /^bench-(bookworm|trixie|machines|virtual|ours|keepalived|c\d+)$/.test(name),
       );
       for (const name of options.keep ? [] : ours) labDownAtOnce(name, signal);
       for (const clean of cleanUp) clean();

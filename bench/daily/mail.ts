@@ -34,12 +34,16 @@ export async function ask(relay: DailyRelay, ...args: string[]): Promise<Measure
 function requireCount(measured: Measured, found: number | undefined, expected: number): Measured {
   const { seconds, output } = measured;
   if (found === expected) return measured;
-  throw new Error(`it has counted ${found ?? "no"} messages of ${expected}, in ${seconds} s:\n${output.slice(0, 1500)}`);
+  throw new Error(
+    `it has counted ${found ?? "no"} messages of ${expected}, in ${seconds} s:\n${output.slice(0, 1500)}`,
+  );
 }
 
 /** Returns a number of messages in the output of `explain` that is not the expected one, or else that one. */
 export function explainedCount(output: string, expected: number): number | undefined {
-  const counts = (output.match(/\b\d[\d,]*(?= (\w+ )?messages\b)/g) ?? []).map((one) => Number(one.replaceAll(",", "")));
+  const counts = (output.match(/\b\d[\d,]*(?= (\w+ )?messages\b| \(oldest )/g) ?? []).map((one) =>
+    Number(one.replaceAll(",", "")),
+  );
   return counts.find((count) => count !== expected) ?? counts[0];
 }
 
@@ -106,7 +110,8 @@ export async function measureTrace({ relay, sizes, measure }: Site): Promise<voi
       await ssh(lab, node, `sync ${log}`);
       const found = (measured: Measured): Measured => requireCount(measured, countQueueIds(measured.stdout), wanted);
       await measure({
-        [withLog("grep", bytes)]: () => relay.run([...sshArgv(lab, node), `grep -F ${wantedSender} ${log}`]).then(found),
+        [withLog("grep", bytes)]: () =>
+          relay.run([...sshArgv(lab, node), `grep -F ${wantedSender} ${log}`]).then(found),
         [withLog("trace", bytes)]: () => ask(relay, "trace", "--from", wantedSender, "--json").then(found),
       });
     }

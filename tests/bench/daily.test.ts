@@ -75,7 +75,7 @@ test("the peak of all processes is that of one moment", () => {
 
 test("a count of `explain` is exact only if it names no other", () => {
   assert.equal(explainedCount("100,000 messages wait on node-01", 100_000), 100_000);
-  assert.equal(explainedCount("100000 deferred messages; 129 messages wait", 100_000), 129);
+  assert.equal(explainedCount("node-01 100000 (oldest 2 h); 129 deferred messages", 100_000), 129);
   assert.equal(explainedCount("All resources run", 100_000), undefined);
 });
 
