@@ -2,7 +2,7 @@
 import { stackAgentOf } from "../model/stackAgents";
 import { findExpiringCertificates } from "../postfix/certificates";
 import { patienceSeconds, type WaitingMail } from "../postfix/delivery";
-import { countQueuedMessages } from "../postfix/queues";
+import { countQueuedMessages, type Queue } from "../postfix/queues";
 import type { NodeDelivery } from "../remotePostfix/delivery";
 import { stableNodesOf, type ClusterView } from "../remotePostfix/intake";
 import { isSameHost, type Queues } from "../remotePostfix/queues";
@@ -55,7 +55,7 @@ function diagnoseQueue(view: ClusterView, place: Place, delivery: NodeDelivery |
         overdueSeconds: 0,
         reason: "",
       };
-  const report = (mail: Finding): Diagnostic[] => [diagnoseFinding(view.cib, place, mail)];
+  const report = (mail: Finding): Diagnostic[] => [diagnoseFinding(view.cib, place, withAgeOfQueue(mail, queue))];
   const stall = details?.stall;
   if (stall?.cause === "bounces" && !isPassive(queue)) return report(stall);
   if (!waiting || waiting.messages === 0) return [];
@@ -68,4 +68,9 @@ function diagnoseQueue(view: ClusterView, place: Place, delivery: NodeDelivery |
     return report({ ...waiting, cause: "overdue" });
   if (details) return stall ? report(stall) : [];
   return [diagnoseUnchecked(place, delivery && "error" in delivery ? delivery.error : undefined)];
+}
+
+/** A sample may lack the oldest message. The count has its age, unless that may be of a message on hold. */
+function withAgeOfQueue(mail: Finding, { hold, oldestSeconds }: Queue): Finding {
+  return mail.sample && hold === 0 ? { ...mail, seconds: Math.max(mail.seconds, oldestSeconds) } : mail;
 }

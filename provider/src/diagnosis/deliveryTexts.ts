@@ -33,10 +33,13 @@ export function diagnosePause(service: string, node: string, { pauseTable }: Del
   return [{ code: "connections-paused", subject: service, nodes: [node], text, remedy }];
 }
 
-export function diagnoseFinding(cib: Cib, place: Place, { cause, messages, seconds, reason }: Finding): Diagnostic {
+export function diagnoseFinding(cib: Cib, place: Place, finding: Finding): Diagnostic {
+  const { cause, messages, seconds, reason, sample } = finding;
   const { service, instance, node, queue } = place;
   const count = `${messages} ${messages === 1 ? "message" : "messages"}`;
-  const mail = `${count} for up to ${describeAge(seconds)}${reason && ` (${reason})`}`;
+  const share = sample && sample.affected < sample.read ? `${sample.affected} in a sample of ${sample.read}` : "";
+  const why = [share, reason].filter(Boolean).join(": ");
+  const mail = `${count} for up to ${describeAge(seconds)}${why && ` (${why})`}`;
   const drain = stackAgentId(service, "drain");
   const identity = { subject: service, nodes: [node] };
   const stalls = (text: string, remedy?: Remedy): Diagnostic => ({

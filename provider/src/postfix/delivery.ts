@@ -6,6 +6,13 @@ import { programOf } from "../python/program";
 /** How long a message may wait before that is reported. */
 export const patienceSeconds = 120;
 
+/** The part of a long queue whose reasons have been read. */
+export interface Sample {
+  readonly read: number;
+  /** How many of these have the problem. */
+  readonly affected: number;
+}
+
 /** Mail that Postfix should have delivered. stalls.py has the rules. */
 export interface Stall {
   /**
@@ -17,7 +24,9 @@ export interface Stall {
    * - `bounces`: the relay refuses everything. These messages have left the queue.
    */
   readonly cause: "qmgr" | "pickup" | "hop" | "busy" | "everywhere" | "limit" | "bounces";
+  /** With a `sample`, this is the exact number of the messages from which that was taken. */
   readonly messages: number;
+  readonly sample?: Sample;
   /** How long the oldest of them has waited. */
   readonly seconds: number;
   /** Postfix's reason for the latest attempt, or what that attempt still waits for. Empty if there was none. */

@@ -38,14 +38,18 @@ export interface QueueStatus extends Queue {
   readonly mountPoint?: string;
 }
 
+/** How many queue files are read to find the oldest message. */
+const mostFilesRead = 500;
+
 /**
  * Returns the command that counts the messages in an instance's queue. Each message is one file in the directory of its
  * state, such as "deferred", which has hashed subdirectories.
  *
  * A message's age comes from its file's birth time, because the modification time of a deferred message is that of its
- * next attempt (qmgr(8)). If the file system records no birth time, root reads the arrival time from the queue file
- * (the first T record with a time), with the rights of the queue's owner, who can replace its names. Other users get
- * the file's change time, which may be that of the last attempt.
+ * next attempt (qmgr(8)). If `find` shows no birth time, root sorts the files by the one that `stat` shows, or else by
+ * their change time. It reads the arrival time (the first T record with a time) from the first of them only, with the
+ * rights of the queue's owner, who can replace its names. Other users get the file's change time, which may be that of
+ * the last attempt.
  *
  * Only root and Postfix may read the queue. Other users run `find` through sudo, as one command that a sudoers rule can
  * name. A file without the owner's execute bit is no message yet, or the rest of a broken session. A second `find`
@@ -95,8 +99,9 @@ echo "$counts"
 case "$sudo$counts" in "sudo"*) ;; *"births lost"*)
   asOwner=
   [ "$(id -u)" != 0 ] || asOwner="setpriv --reuid=$(stat -Lc %u active 2>/dev/null || echo 0) --regid=65534 --clear-groups"
-  echo arrived $($asOwner find incoming maildrop active deferred hold -type f -perm -100 -exec \\
-    timeout ${scaleLimit(scale, 10)} grep -aohm1 'T.[0-9]\\{10\\} [0-9]' {} + 2>/dev/null | cut -c3-12 | sort -n | head -n 1);;
+  echo arrived $({ $asOwner find incoming maildrop active deferred hold -type f -perm -100 -exec stat -c '%W %Z %n' {} + |
+    awk '$3 ~ /^[a-z]+[/][0-9A-Za-z/]+$/ { print ($1 + 0 > 0 ? $1 : $2), $3 }' | sort -n | head -n ${mostFilesRead} | cut -d ' ' -f 2 |
+    $asOwner timeout ${scaleLimit(scale, 10)} xargs -r grep -aohm1 'T.[0-9]\\{10\\} [0-9]'; } 2>/dev/null | cut -c3-12 | sort -n | head -n 1);;
 esac
 echo end
 `;

@@ -51,12 +51,29 @@ const remainingHostsGraceMs = 300;
  *   period.
  */
 export async function readQueues(session: NodeClient, instance: string, online?: readonly string[]): Promise<Queues> {
+  const found = new Map<string, QueueStatus>();
+  const read = async (clusterNode: ClusterNode): Promise<void> => {
+    found.set(clusterNode.node, await readQueue(session, clusterNode, instance));
+  };
+  return { instance, found, ...(await onEachQueueNode(session, read, online)) };
+}
+
+/**
+ * Does the work on every node that answers within 5 s, whether or not Pacemaker runs there. Returns these nodes. A host
+ * that does not answer, or for which the work throws, is listed as unknown.
+ *
+ * @param online as for `readQueues`
+ */
+export async function onEachQueueNode(
+  session: NodeClient,
+  work: (clusterNode: ClusterNode) => Promise<void>,
+  online?: readonly string[],
+): Promise<{ unknown: UnknownQueue[]; clusterNodes: ClusterNode[] }> {
   const stopWaiting = new AbortController();
   const waitEnded = once(stopWaiting.signal, "abort");
   const limitMs = scaleLimit(session.connection, hostTimeoutMs);
   const timer = setTimeout(() => stopWaiting.abort(), limitMs);
 
-  const found = new Map<string, QueueStatus>();
   const unknown: UnknownQueue[] = [];
   const clusterNodes: ClusterNode[] = [];
   const answeredNodes = new Set<string>();
@@ -74,13 +91,13 @@ export async function readQueues(session: NodeClient, instance: string, online?:
     if (online?.every((onlineNode) => answeredNodes.has(onlineNode)))
       setTimeout(() => stopWaiting.abort(), scaleLimit(session.connection, remainingHostsGraceMs)).unref();
     try {
-      found.set(node, await readQueue(session, clusterNode, instance));
+      await work(clusterNode);
     } catch (error) {
       unknown.push({ address, node, error: asPacemakerError(error) });
     }
   });
   clearTimeout(timer);
-  return { instance, found, unknown, clusterNodes };
+  return { unknown, clusterNodes };
 }
 
 /** Reads the mail queues of nodes that are already connected. Like `readQueues`, it never throws. */

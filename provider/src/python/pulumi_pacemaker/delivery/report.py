@@ -17,7 +17,7 @@ from pulumi_pacemaker.base.findings import quotable
 from pulumi_pacemaker.base.owners import output_of, read_text
 from pulumi_pacemaker.delivery import pauses
 from pulumi_pacemaker.delivery.certificates import certificates_of, configuration_of
-from pulumi_pacemaker.delivery.stalls import MOST_MESSAGES, Stall, Survey
+from pulumi_pacemaker.delivery.stalls import MOST_MESSAGES, Sample, Stall, Survey
 from pulumi_pacemaker.postfix import queued
 from pulumi_pacemaker.postfix.configuration import seconds_of
 from pulumi_pacemaker.postfix.maillog import read_log
@@ -44,8 +44,8 @@ def lifetime_of(settings: Dict[str, str], message: queued.Message) -> int:
     return min(seconds_of(value + "d" if value.isdigit() else value, 5 * 86400) for value in values)
 
 
-def stuck_mail(settings: Dict[str, str], messages: List[queued.Message]) -> Optional[Dict[str, object]]:
-    """`StuckMail` in postfix/delivery.ts describes the result."""
+def stuck_mail(settings: Dict[str, str], messages: List[queued.Message], total: int) -> Optional[Dict[str, object]]:
+    """`StuckMail` in postfix/delivery.ts describes the result. The messages may be a sample of the total."""
     found: List[Tuple[float, str, str]] = []
     for message in messages:
         age = time.time() - queued.arrival_of(message)
@@ -58,7 +58,8 @@ def stuck_mail(settings: Dict[str, str], messages: List[queued.Message]) -> Opti
     if not found:
         return None
     age, cause, reason = max(found)
-    return describe(Stall(cause, len(found), int(age), reason))
+    sample = Sample(len(messages), len(found)) if total > len(messages) else None
+    return describe(Stall(cause, total if sample else len(found), int(age), reason, sample=sample))
 
 
 def pickup_failure(settings: Dict[str, str]) -> str:
@@ -74,21 +75,24 @@ def waiting_mail(settings: Dict[str, str], is_passive: bool) -> Optional[Dict[st
     if not messages:
         return None
     oldest = heapq.nsmallest(MOST_MESSAGES, messages, key=lambda one: one.entered)
+    is_sample = len(messages) >= queued.MOST_FILES
+    total = queued.count(queue, *queued.FLOWING, "deferred") if is_sample else len(messages)
     scan_seconds = seconds_of(settings.get("queue_run_delay", ""), 300)
     due = min(one.due + scan_seconds if one.queue == "deferred" else one.entered for one in messages)
     reasons = (deferral.reason for one in oldest for deferral in queued.deferrals_of(queue, one))
     reason = next(reasons, "") or (pickup_failure(settings) if oldest[0].queue == "maildrop" else "")
     return {
-        "messages": len(messages),
+        "messages": total,
         "seconds": int(now - min(map(queued.arrival_of, oldest))),
         "overdueSeconds": max(0, int(now - due)),
         "reason": quotable([reason])[0],
-        "stuck": stuck_mail(settings, messages) if is_passive else None,
+        "stuck": stuck_mail(settings, oldest if is_sample else messages, total) if is_passive else None,
     }
 
 
 def describe(stall: Stall) -> Dict[str, object]:
-    return dict(cause=stall.cause, messages=stall.messages, seconds=stall.seconds, reason=quotable([stall.reason])[0])
+    found = dict(cause=stall.cause, messages=stall.messages, seconds=stall.seconds, reason=quotable([stall.reason])[0])
+    return dict(found, sample=stall.sample._asdict()) if stall.sample else found
 
 
 def abandoned_pause(service: str) -> Optional[str]:

@@ -35,6 +35,13 @@ OUTCOME = r"^[^\]]*\]: (\w+): to=<([^\s>]*)>, (?:orig_to=<[^\s>]*>, )?relay=([^\
 ABOUT_TRANSPORT = re.compile(r"mail transport unavailable|unknown mail transport error|address resolver failure")
 
 
+class Sample(NamedTuple):
+    """`Sample` in postfix/delivery.ts describes the fields."""
+
+    read: int
+    affected: int
+
+
 class Stall(NamedTuple):
     """`Stall` in postfix/delivery.ts describes the fields."""
 
@@ -43,6 +50,7 @@ class Stall(NamedTuple):
     seconds: int
     reason: str
     hop: Optional[Hop] = None
+    sample: Optional[Sample] = None
 
 
 class Delay(NamedTuple):
@@ -55,6 +63,7 @@ class Delay(NamedTuple):
     reason: str
     hop: Optional[Hop]
     domain: str = ""
+    is_deferred: bool = False
 
 
 class Delivery(NamedTuple):
@@ -133,9 +142,15 @@ class Survey:
         return found
 
     def stall(self, cause: str, delays: List[Delay]) -> Stall:
+        """If the delays are from a sample of the deferred queue, the stall has the size of that queue."""
         latest = max(delays, key=lambda one: (bool(one.domain), one.tried))
         seconds = int(self.now - min(one.since for one in delays))
-        return Stall(cause, len({one.id for one in delays}), seconds, latest.reason, latest.hop)
+        stall = Stall(cause, len({one.id for one in delays}), seconds, latest.reason, latest.hop)
+        deferred = len({one.id for one in delays if one.is_deferred})
+        total = queued.count(self.queue, "deferred") if deferred else 0
+        if total <= MOST_MESSAGES:
+            return stall
+        return stall._replace(messages=total + stall.messages - deferred, sample=Sample(MOST_MESSAGES, deferred))
 
     def untouched(self, queue: str, daemon: str) -> Iterator[Stall]:
         """A running Postfix takes a message from these queues at once."""
@@ -143,14 +158,14 @@ class Survey:
             return
         entered = [one.entered for one in queued.messages(self.queue, queue)]
         if entered and min(entered) <= self.limit:
-            yield Stall(daemon, len(entered), int(self.now - min(entered)), "")
+            yield Stall(daemon, queued.count(self.queue, queue), int(self.now - min(entered)), "")
 
     def deferred(self) -> Iterator[Delay]:
         messages = queued.messages(self.queue, "deferred")
         for message in heapq.nlargest(MOST_MESSAGES, messages, key=lambda one: one.entered):
             name, since = os.path.basename(message.path), queued.arrival_of(message)
             for recipient, reason, _ in queued.deferrals_of(self.queue, message):
-                yield Delay(name, since, message.entered, reason, hop_in(reason), domain_of(recipient))
+                yield Delay(name, since, message.entered, reason, hop_in(reason), domain_of(recipient), True)
 
     def under_way(self) -> Dict[queued.Message, Attempt]:
         """The attempts that have taken longer than the patience."""

@@ -5,13 +5,13 @@ import itertools
 import os
 import re
 import stat
-from typing import Iterator, List, NamedTuple
+from typing import Iterator, List, NamedTuple, Optional
 
 from pulumi_pacemaker.base.opening import open_regular
 
 # A message passes through these queues in this order, unless it is deferred or on hold.
 FLOWING = ("maildrop", "incoming", "active")
-# A longer queue is sampled.
+# Of a longer queue, `messages` gives a sample.
 MOST_FILES = 20000
 
 
@@ -26,6 +26,26 @@ class Message(NamedTuple):
 
 def files_below(folder: str) -> Iterator[str]:
     return (os.path.join(parent, name) for parent, _, names in os.walk(folder) for name in names)
+
+
+def regular_files(folder: str) -> Iterator["os.DirEntry[str]"]:
+    """Reads only the folders, and follows no link."""
+    with contextlib.suppress(FileNotFoundError):
+        for entry in os.scandir(folder):
+            if entry.is_dir(follow_symlinks=False):
+                yield from regular_files(entry.path)
+            elif entry.is_file(follow_symlinks=False):
+                yield entry
+
+
+def count(directory: str, *queues: str) -> int:
+    """The exact number of messages. Only maildrop and incoming have files that are not complete."""
+    total = 0
+    for queue in queues:
+        for entry in regular_files(os.path.join(directory, queue)):
+            with contextlib.suppress(FileNotFoundError):
+                total += queue not in ("maildrop", "incoming") or bool(os.lstat(entry.path).st_mode & stat.S_IXUSR)
+    return total
 
 
 def messages(directory: str, *queues: str, is_complete: bool = True) -> Iterator[Message]:
@@ -52,10 +72,14 @@ def read_start(path: str) -> bytes:
     return b""
 
 
+def arrival_in(start: bytes) -> Optional[int]:
+    """The first record of the type T in a queue file has the time at which the message arrived."""
+    record = re.search(rb"(?s)T.(\d{10}) \d", start)
+    return int(record.group(1)) if record else None
+
+
 def arrival_of(message: Message) -> float:
-    """The first record of the type T has the time at which the message arrived."""
-    record = re.search(rb"(?s)T.(\d{10}) \d", read_start(message.path))
-    return min(float(record.group(1)), message.entered) if record else message.entered
+    return min(arrival_in(read_start(message.path)) or message.entered, message.entered)
 
 
 class Deferral(NamedTuple):
