@@ -57,7 +57,11 @@ export async function actOnMessages(session: NodeClient, options: ActionOptions,
 }
 
 /** Shows what would be deleted, and returns whether the user wants that. */
-async function confirmDelete(found: Found, { json, isConfirmed }: ActionOptions, { out, err }: Output): Promise<boolean> {
+async function confirmDelete(
+  found: Found,
+  { json, isConfirmed }: ActionOptions,
+  { out, err }: Output,
+): Promise<boolean> {
   const count = found.nodes.reduce((sum, { messages }) => sum + messages.length, 0);
   if (count === 0) return true;
   const asks = !isConfirmed && hasTerminal();

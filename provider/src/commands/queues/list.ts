@@ -30,7 +30,9 @@ function formatJson({ nodes, unknown }: Found): string {
 
 /** Formats each message as one line, followed by a line for each recipient. */
 export function formatMessages({ nodes }: Found): string {
-  return nodes.flatMap(({ clusterNode, messages }) => messages.map((one) => formatMessage(clusterNode.node, one))).join("");
+  return nodes
+    .flatMap(({ clusterNode, messages }) => messages.map((one) => formatMessage(clusterNode.node, one)))
+    .join("");
 }
 
 function formatMessage(node: string, message: QueuedMessage): string {

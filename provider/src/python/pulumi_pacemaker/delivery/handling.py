@@ -1,7 +1,7 @@
 """Holds, releases, retries or deletes messages that have been listed, and prints a `Handled` of queuedMessages.ts.
 
-The arguments are the action, the queues in which it applies, the arrival times by queue id as JSON, and the command that
-prints the folder of the configuration.
+The arguments are the action, the queues in which it applies, the arrival times by queue id as JSON, and the command
+that prints the folder of the configuration.
 """
 
 import json
@@ -47,8 +47,10 @@ def main() -> None:
         reply = {"done": done, "runs": is_running}
         try:
             for batch in pinning.batches(tools.queue, queues, arrivals):
-                is_retry = action == "retry"
-                done.extend(retry(tools, batch, is_running) if is_retry else with_postsuper(tools, action, queues, batch))
+                if action == "retry":
+                    done.extend(retry(tools, batch, is_running))
+                else:
+                    done.extend(with_postsuper(tools, action, queues, batch))
         except subprocess.CalledProcessError as error:
             reply["error"] = error.stderr.decode("utf-8", "replace").strip().rpartition("\n")[2] or str(error)
         except OSError as error:

@@ -1,7 +1,8 @@
 """Opens the files of messages that have been listed, and keeps their queue ids from being reused meanwhile.
 
 A short queue id consists of the microseconds of the arrival and the number of the file's inode. With the second of the
-arrival, it identifies one message. While the file is open, no other file gets that inode, and so no other message that id.
+arrival, it identifies one message. While the file is open, no other file gets that inode, and so no other message
+gets that id.
 """
 
 import contextlib
