@@ -149,6 +149,7 @@ test(`queued messages (${suite})`, async (t) => {
       lab,
       third,
       `postmulti -e init; postmulti -I postfix-mx -e create
+      postconf -c /etc/postfix-mx -X authorized_submit_users
       echo hello | sendmail -C /etc/postfix-mx -f mx@a.test bob@b.test`,
     );
     const instance = ["--instance", "postfix-mx", "--node", third];
