@@ -1,6 +1,6 @@
-"""Adds copies of a deferred message to a queue. The arguments are its queue id and the number of copies.
+"""Adds copies of a deferred message to a queue. The arguments are its queue id, and the range of their numbers.
 
-Each copy is a second younger than the one before, and its sender and recipient have its number in place of 000000.
+A copy is 101,000 seconds old, less its number. Its sender and recipient have that number in place of 000000.
 """
 
 import os
@@ -9,7 +9,7 @@ import sys
 import time
 from pathlib import Path
 
-name, count = sys.argv[1], int(sys.argv[2])
+name, start, end = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
 os.chdir("/var/spool/postfix")
 owner = os.stat("deferred")
 os.setgid(owner.st_gid)
@@ -20,9 +20,9 @@ for digit in "0123456789ABCDEF":
         Path(folder, digit).mkdir(mode=0o700, exist_ok=True)
 
 now = int(time.time())
-for number in range(count):
+for number in range(start, end):
     mark = b"-%06d@" % number
-    text = re.sub(rb"(?s)(T.)\d{10} ", b"\\g<1>%d " % (now - 600 - count + number), message, count=1)
+    text = re.sub(rb"(?s)(T.)\d{10} ", b"\\g<1>%d " % (now - 101000 + number), message, count=1)
     prefix = f"{number % 16:X}{number % 65536:04X}"
     draft = Path("deferred", prefix[0], "draft")
     draft.write_bytes(text.replace(b"-000000@", mark))

@@ -164,7 +164,9 @@ test(`queued messages (${suite})`, async (t) => {
     await defer(active, "s-000000@bulk.test", "r-000000@far.test");
     const [{ queueId }] = (await messages("--list")) as [Listed];
     const script = readFileSync(join(__dirname, "longQueue.py"), "utf8");
-    await sh(lab, active, quoteArgv(["python3", "-c", script, queueId, "99999"]));
+    // A command on a node has a time limit.
+    for (let start = 1; start < 100_000; start += 11_111)
+      await sh(lab, active, quoteArgv(["python3", "-c", script, queueId, `${start}`, `${start + 11_111}`]));
     const { deferred, oldestSeconds } = JSON.parse(await queues("--json")).nodes[active];
     assert.equal(deferred, 100_000);
     assert.ok(oldestSeconds > 100_000, `${oldestSeconds} s`);
