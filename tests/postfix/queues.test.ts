@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { formatQueueTable } from "../../provider/src/commands/queues";
+import { formatQueueTable } from "../../provider/src/commands/queues/counts";
 import { findNode, isSameHost } from "../../provider/src/remotePostfix/queues";
 import { PacemakerError } from "../../provider/src/common/errors";
 import {

@@ -5,7 +5,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
-import { formatQueueTable } from "../../provider/src/commands/queues";
+import { formatQueueTable } from "../../provider/src/commands/queues/counts";
 import { formatDiagnostic } from "../../provider/src/diagnosis/diagnostic";
 import { diagnoseSpools } from "../../provider/src/diagnosis/spool";
 import { parseCib } from "../../provider/src/model/cib";

@@ -10,7 +10,7 @@ import { graphCommand } from "./graph/command";
 import { hostKeysCommand } from "./hostKeys";
 import { lintCommand } from "./lintCommand";
 import { previewCommand } from "./preview/command";
-import { queuesCommand } from "./queues";
+import { queuesCommand } from "./queues/command";
 import { addSshConfigPlaceholder } from "./sshConfig/option";
 import { statusCommand } from "./status/command";
 import { UsageError } from "./usage";

@@ -1,4 +1,4 @@
-/** Runs a Python program that only reads on a node, as root if the login may. */
+/** Runs a Python program on a node, as root if the login may. */
 import type { ClusterNode } from "../cluster/nodes/clusterNode";
 import { asPacemakerError, parseToolOutput, type NodeClient } from "../cluster/nodes/nodeSet";
 import { findPythonForSudo, pythonCommand } from "../common/python";
@@ -11,20 +11,22 @@ export interface NodeProgram {
   readonly timeoutSeconds: number;
   /** The names of the fields in its JSON output that may be shown to the user. */
   readonly shownFields: readonly string[];
+  /** Whether it changes the node, so that the outcome is unknown if the connection is lost. */
+  readonly changes?: boolean;
 }
 
 /** Returns the program's JSON output, or why it could not be run. Never throws. */
 export async function runNodeProgram<Output>(
   session: NodeClient,
   clusterNode: ClusterNode,
-  { name, source, timeoutSeconds, shownFields }: NodeProgram,
+  { name, source, timeoutSeconds, shownFields, changes = false }: NodeProgram,
 ): Promise<{ readonly output: Output } | { readonly error: string }> {
   try {
     const asRoot = await findSudoCommand(session, clusterNode);
     const { code, stdout, stderr } = await clusterNode.host.exec(asRoot ?? pythonCommand("-"), {
       stdin: source,
       rights: asRoot ? "root" : "none",
-      reads: true,
+      reads: !changes,
       timeoutSeconds,
     });
     if (code !== 0) return { error: printable(clusterNode.host, stderr).split("\n").at(-1) || `exit code ${code}` };
