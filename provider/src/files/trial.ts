@@ -25,6 +25,8 @@ export interface Trial {
   readonly live: readonly string[];
   /** The kinds of findings that make the change fail. Other kinds are warnings. */
   readonly refusing: readonly string[];
+  /** Whether the user has accepted a finding of such a kind, which makes it a warning. */
+  readonly isAccepted?: (finding: TrialFinding) => boolean;
   /** Adjusts a finding for a preview, in which other resources have not written their files yet. */
   readonly inPreview: (finding: TrialFinding) => TrialFinding;
   readonly describe: (finding: TrialFinding) => string;
@@ -38,9 +40,12 @@ export interface Trial {
 const formatFinding = (trial: Trial, finding: TrialFinding): string =>
   `${trial.describe(finding)}:\n${indent(finding.lines.join("\n") || "no output")}`;
 
+const isBlocking = (trial: Trial, finding: TrialFinding): boolean =>
+  trial.refusing.includes(finding.kind) && !trial.isAccepted?.(finding);
+
 /** Returns the message of each finding that makes the change fail. */
 export function formatBlockingFindings(trial: Trial, findings: readonly TrialFinding[]): string[] {
-  return findings.filter(({ kind }) => trial.refusing.includes(kind)).map((finding) => formatFinding(trial, finding));
+  return findings.filter((finding) => isBlocking(trial, finding)).map((finding) => formatFinding(trial, finding));
 }
 
 /** Logs the findings that do not fail the change as warnings. A finding that several nodes share is logged once. */
@@ -52,7 +57,7 @@ export function warnOfFindings(
   const nodesByMessage = new Map<string, Set<string>>();
   for (const [node, findings] of byNode)
     for (const finding of findings) {
-      if (trial.refusing.includes(finding.kind)) continue;
+      if (isBlocking(trial, finding)) continue;
       const text = formatFinding(trial, finding);
       nodesByMessage.set(text, (nodesByMessage.get(text) ?? new Set<string>()).add(node));
     }

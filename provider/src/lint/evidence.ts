@@ -11,6 +11,7 @@ import { child, children } from "../model/xml";
 import type { PostfixSettings } from "../postfix/hotStandby";
 import type { OutputSource } from "../common/toolOutput";
 import type { PerNodeValues, PostfixSetup } from "../postfix/sync";
+import type { StackPolicy } from "../remotePostfix/policy";
 import type { Listener } from "./servers/listeners";
 import type { ServerUse } from "./servers/uses";
 import type { DeviceTrial } from "../fencing/trial";
@@ -32,6 +33,8 @@ export interface LintEvidence {
   readonly view?: JointView;
   /** What the agents of the enabled fencing devices have answered. Only the command `lint` asks them. */
   readonly deviceTrials?: readonly DeviceTrial[];
+  /** For whom each Postfix relays although it must not. Only the command `lint` asks that. */
+  readonly relaying?: readonly StackPolicy[];
   /** The longest outage that has been promised to the users of the services, in milliseconds. */
   readonly longestOutage?: number | undefined;
   /** The values that the stack declares with `perNode`, by the configuration directory of the Postfix instance. */

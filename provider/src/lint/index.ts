@@ -11,6 +11,7 @@ import { earlyTakeoverRules } from "./rules/earlyTakeover";
 import type { LintEvidence, LintProblem, LintRule } from "./evidence";
 import { needrestartRules } from "./rules/needrestart";
 import { nodeRules } from "./rules/nodes";
+import { openRelayRules } from "./rules/openRelay";
 import { resourceRules } from "./rules/resources";
 import { spoolRules } from "./rules/spool";
 import { unitStarterRules } from "./rules/unitStarters";
@@ -31,6 +32,7 @@ const findingRules: Rules = {
   ...unitStarterRules,
   ...needrestartRules,
   ...afterPostfixRules,
+  ...openRelayRules,
   ...spoolRules,
   ...earlyTakeoverRules,
   ...gateRules,

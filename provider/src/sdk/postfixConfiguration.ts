@@ -38,6 +38,27 @@ export interface PostfixMapArgs {
   mode?: pulumi.Input<string | undefined>;
 }
 
+/** What Postfix must do with one envelope from one client. */
+export interface PostfixExpectation {
+  /** The IP address of the client. */
+  client: pulumi.Input<string>;
+  /** The address in MAIL FROM, or "" for that of a delivery notice. */
+  sender: pulumi.Input<string>;
+  /** The address in RCPT TO. */
+  recipient: pulumi.Input<string>;
+  /** Whether Postfix takes the recipient. A temporary refusal counts as "refused". */
+  result: pulumi.Input<"accepted" | "refused">;
+  /** The name with which the client has logged in. No password is needed or tested. Default: no login. */
+  login?: pulumi.Input<string | undefined>;
+  /** The port to which the client connects. Default 25, or 587 with `login`. */
+  port?: pulumi.Input<number | undefined>;
+  /**
+   * Where accepted mail goes, as Postfix writes it: a next hop such as "[smtp.example.net]:587", a transport such as
+   * "local", or both with a colon between them. Default: anywhere.
+   */
+  nextHop?: pulumi.Input<string | undefined>;
+}
+
 /**
  * The part of Postfix's configuration that is managed on every node. What is not named here stays as it is on each
  * node. Unless the program or the node says otherwise, the package adds the TLS level "may", and delivery status filters
@@ -82,6 +103,20 @@ export interface PostfixArgs {
    * answers worse. With false, all this is skipped, and `postfix check` still runs. Default true.
    */
   trial?: pulumi.Input<boolean | undefined>;
+  /**
+   * The policy that Postfix must follow, in at most 200 cases. The trial refuses a change that breaks one, and
+   * `explain --check` holds the nodes to them. Default: none, but a `MailRelay` adds some that follow from its inputs.
+   *
+   * @example
+   * expect: [{ client: "10.10.0.7", sender: "app@example.org", recipient: "a@example.net", result: "accepted", nextHop: "[smtp.example.net]:587" }]
+   */
+  expect?: pulumi.Input<pulumi.Input<PostfixExpectation>[] | undefined>;
+  /**
+   * The harms that a change may do. The trial refuses one that opens the relay to outsiders, takes most entries from a
+   * list of recipients, or makes a next hop refuse the nodes. Its error has the name to put here, which stands for
+   * exactly that harm. Default: none.
+   */
+  accept?: pulumi.Input<pulumi.Input<string>[] | undefined>;
   /**
    * Whether what leaves the program is undone. A parameter or a service gets the value that the node had before, and a
    * table or a file that the program has added is deleted. A destroy undoes nothing. Default false, and always true in a
@@ -146,6 +181,8 @@ const otherThanTls = Object.keys({
   maps: null,
   files: null,
   trial: null,
+  expect: null,
+  accept: null,
   undoRemoved: null,
 } satisfies Record<Exclude<keyof PostfixConfigurationArgs, "tls">, null>);
 

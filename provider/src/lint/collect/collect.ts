@@ -34,6 +34,7 @@ import { quoteOutput } from "../../common/toolOutput";
 import { serverUsesProgram, type PostfixTexts, type ServerUse } from "../servers/uses";
 import type { PostfixSetup } from "../../postfix/sync";
 import { readPostfixSetups } from "../../remotePostfix/configDifferences";
+import { askPolicy } from "../../remotePostfix/policy";
 import { describeDevices } from "../../fencing/agents";
 import { tryDevice, type DeviceTrial } from "../../fencing/trial";
 import { enabledFencingDevices } from "../../model/fencing";
@@ -69,6 +70,7 @@ export async function collectLintEvidence(
   const targets = findInspectionTargets(clusterEvidence);
   const nodes = new Map<string, NodeSnapshot>();
   const unseen: UninspectedNode[] = [];
+  const asking = askPolicy(session, clusterEvidence, "relaying");
   await Promise.all(
     votingNodeNames(clusterEvidence).map(async (node) => {
       try {
@@ -86,8 +88,9 @@ export async function collectLintEvidence(
       }
     }),
   );
+  const relaying = await asking;
   const statusAfter = await (isOwnSide ? readPartitionStatus : readStatus)(clusterNode);
-  return { evidence: { ...clusterEvidence, nodes, status: withoutChangedResources(status, statusAfter) }, unseen };
+  return { evidence: { ...clusterEvidence, nodes, relaying, status: withoutChangedResources(status, statusAfter) }, unseen };
 }
 
 /** The inspection script runs without sudo, so for a login other than root it leaves out files such as passwords. */

@@ -229,6 +229,8 @@ const mailFields = {
       files: names,
       tls: passedOn,
       trial: passedOn,
+      expect: optional(rule("a list", Array.isArray)),
+      accept: passedOn,
       undoRemoved: optional(rule("true, because a relay undoes what leaves its program", (value) => value === true)),
     }),
   ),

@@ -53,8 +53,12 @@ const basePart = ({ address }: RelayInputs): Part => ({
   },
 });
 
-function smarthostParts({ host, user, password, ca, port = user === undefined ? 25 : 587 }: Smarthost): Part[] {
-  const hop = formatNextHop({ host, port, isDirect: true });
+export const smarthostHop = ({ host, user, port = user === undefined ? 25 : 587 }: Smarthost): string =>
+  formatNextHop({ host, port, isDirect: true });
+
+function smarthostParts(smarthost: Smarthost): Part[] {
+  const { host, user, password, ca, port } = smarthost;
+  const hop = smarthostHop(smarthost);
   const isVerified = (user ?? ca) !== undefined;
   const parts: (Omit<Part, "input"> | false)[] = [
     { fixed: { relayhost: hop } },

@@ -3,10 +3,12 @@ import { isIPv6 } from "node:net";
 import { parseDuration } from "../../model/duration";
 import { defaultToleratedPauseMs, timingOf } from "../../model/timing";
 import type { MainValue } from "../desiredFiles";
+import type { Expectation } from "../trial/policy";
 import { parseNetwork } from "./addresses";
 import { findInputProblems, findMachineProblems } from "./checkInputs";
 import { findContradictions } from "./contradictions";
 import { dkimFiles, dkimRecords } from "./dkim";
+import { deriveExpectations } from "./expectations";
 import type { FileContents, GivenPostfix, MachineInputs, RelayInputs } from "./inputs";
 import { loginFiles } from "./logins";
 import { partsOf, type Part } from "./parts";
@@ -40,6 +42,8 @@ export interface MailPlan {
   readonly main: Record<string, MainValue>;
   readonly master: Record<string, string | null>;
   readonly maps: Record<string, unknown>;
+  /** Those that follow from the inputs. */
+  readonly expect: Expectation[];
   /** Empty without the input that they serve. */
   readonly dkimFiles: FileContents;
   readonly loginFiles: FileContents;
@@ -99,6 +103,7 @@ export function planMail(inputs: RelayInputs): Planned<MailPlan> {
   return {
     plan: {
       ...configurationOf(parts, postfix),
+      expect: deriveExpectations(inputs),
       dkimFiles: dkim ? dkimFiles(dkim, relayFrom) : {},
       loginFiles: submission ? loginFiles(submission.users, hostname ?? address) : {},
       dnsRecords: [...ofAddress, ...dkimRecords(dkim ?? {})],

@@ -6,7 +6,7 @@ import { findTlsProblem } from "../../postfix/certificates";
 import { normalizePem } from "../../postfix/declaredText";
 import { postfixFilePaths, resolvePostfixPath } from "../../postfix/desiredFiles";
 import { content, file, namedFiles } from "./schema";
-import { text, controlCharacter, rejectInput } from "../../lifecycle/schema";
+import { text, controlCharacter, ip, oneOf, port, rejectInput } from "../../lifecycle/schema";
 
 const expectedMainValue = `a string, a number, true or false, a list of strings, null, or { perNode: { NODE: value } }`;
 
@@ -67,12 +67,44 @@ const tls = z.strictObject({ key: content, cert: content }).superRefine(({ key, 
   if (problem) rejectInput(context, [problem.path], problem.message);
 });
 
+/** These become parts of SMTP commands. */
+const isWord = (value: string): boolean => /^[^\s\p{Cc}<>]{1,254}$/u.test(value);
+const mailAddress = `an address without angle brackets, such as "someone@example.org"`;
+
+const expectation = z
+  .strictObject({
+    client: ip,
+    sender: text(`${mailAddress}, or ""`, (value) => value === "" || isWord(value)),
+    recipient: text(mailAddress, isWord),
+    result: oneOf(["accepted", "refused"]),
+    login: text("the name of a user, without its password", isWord).optional(),
+    port: port.optional(),
+    nextHop: text(`a next hop or a transport, such as "[smtp.example.net]:587"`, (value) =>
+      /^[^\p{Cc}]{1,254}$/u.test(value),
+    ).optional(),
+  })
+  .superRefine(({ result, nextHop }, context) => {
+    if (result === "refused" && nextHop !== undefined)
+      rejectInput(context, ["nextHop"], `cannot be set for mail that is refused: remove it, or expect "accepted"`);
+  });
+
+const mostExpectations = 200;
+
+const harm = text(`a name that a refused change has printed, such as "open-relay-1a2b3c4d"`, (value) =>
+  /^(open-relay|lost-recipients|next-hop)-[\da-f]{8}$/.test(value),
+);
+
 export const postfixSchema = {
   main: z.record(parameter, mainValue).optional(),
   master: z.record(masterKey, masterFields).optional(),
   maps: namedFiles(map).optional(),
   tls: tls.optional(),
   files: namedFiles(file).optional(),
+  expect: z
+    .array(expectation)
+    .max(mostExpectations, { error: `must have at most ${mostExpectations} entries` })
+    .optional(),
+  accept: z.array(harm).optional(),
 };
 
 type PostfixInputs = z.output<z.ZodObject<typeof postfixSchema>>;

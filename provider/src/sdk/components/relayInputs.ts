@@ -141,6 +141,9 @@ export function postfixInputs({ postfix, smarthost, tls }: MailRelayArgs, { mail
           ? postfix.tls
           : pulumi.all([tls, postfix.tls]).apply(([own, other]) => own ?? other),
     trial: postfix?.trial,
+    // The program's own come first, so that an error names them by their places in its list.
+    expect: pulumi.all([mail, pulumi.output(postfix?.expect)]).apply(([plan, own = []]) => [...own, ...plan.expect]),
+    accept: postfix?.accept,
     undoRemoved: true,
   } as PostfixArgs;
 }

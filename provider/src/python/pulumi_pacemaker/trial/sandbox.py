@@ -78,6 +78,23 @@ def in_background(work: Callable[[], Result], has_namespaces: bool = False) -> C
     return result
 
 
+def on_demand(work: Callable[[], Result]) -> Callable[[Optional[float]], Result]:
+    """Like `in_background`, but the work begins only with the call. It is outside of any sandbox that we enter later."""
+    reader, writer = os.pipe()
+
+    def await_call() -> Result:
+        os.read(reader, 1)
+        return work()
+
+    result = in_background(await_call)
+
+    def call(seconds: Optional[float]) -> Result:
+        os.write(writer, b"\n")
+        return result(seconds)
+
+    return call
+
+
 def mounts() -> Dict[str, List[str]]:
     """The options of the last mount at each path."""
     with open("/proc/self/mountinfo", "rb") as file:
@@ -179,12 +196,13 @@ def copy_folders(source: str, target: str) -> None:
 
 
 @contextlib.contextmanager
-def private_network(address: str) -> Iterator[None]:
-    """Within the block, the only interface is a loopback interface, which also has this address."""
+def private_network(address: str = "") -> Iterator[None]:
+    """Within the block, the only interface is a loopback interface, which also has the address, if any."""
     with open("/proc/self/ns/net") as network_of_node:
         system_call("unshare", CLONE_NEWNET)
         try:
-            commands = "link set lo up\naddress add {} dev lo{}\n".format(address, " nodad" if ":" in address else "")
+            commands = "link set lo up\n"
+            commands += f"address add {address} dev lo{' nodad' * (':' in address)}\n" if address else ""
             subprocess.run(["ip", "-batch", "-"], input=commands.encode(), check=True)
             yield
         finally:

@@ -1,6 +1,6 @@
 """The trial of a configuration before it replaces anything.
 
-Arguments: UNITS EXPECTATION FOLDER COPY_OF_FOLDER DECLARED_PATH...
+Arguments: UNITS POLICY EXPECTATION FOLDER COPY_OF_FOLDER DECLARED_PATH...
 """
 
 import contextlib
@@ -33,7 +33,11 @@ from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Address, Session
 from pulumi_pacemaker.trial import sandbox
 from pulumi_pacemaker.trial.dependencies import BYPASSES, dependencies_in
 from pulumi_pacemaker.trial.filters import judge_removed_filters
+from pulumi_pacemaker.trial.harms import Policy
+from pulumi_pacemaker.trial.hops import begin_hop_trial
 from pulumi_pacemaker.trial.jail import judge_jails, services_in_empty_jail
+from pulumi_pacemaker.trial.policy import PolicyTrial
+from pulumi_pacemaker.trial.recipients import judge_recipients
 from pulumi_pacemaker.trial.start import begin_start_trial
 from pulumi_pacemaker.trial.throwaway import ThrowawayPostfix, is_fatal
 from pulumi_pacemaker.trial.transports import MAX_TABLE_BYTES, judge_transports, missing_transports
@@ -49,6 +53,8 @@ class Change(NamedTuple):
     root: str
     paths: List[str]
     configuration: Configuration
+    # None if postconf cannot read the present files.
+    old: Optional[Configuration]
     servers: List[Server]
     old_servers: List[Server]
     expectation: Expectation
@@ -117,7 +123,7 @@ def try_services(postfix: ThrowawayPostfix, stranger: str, needed: List[Server])
     """Returns the first failure: after it, the master delays the start of daemons."""
     if not postfix.start():
         return failure("master", postfix.log, [])
-    for service in filter(speaks_smtp, postfix.services):
+    for service in filter(speaks_smtp, postfix.own_services):
         # permit_mynetworks spares a local client the restrictions that follow it.
         for source in (postfix.loopback, stranger):
             finding = try_session(postfix, service, source, needed)
@@ -150,18 +156,20 @@ def judge(change: Change, servers: List[Server], origin: Origin, seconds: int, o
     return judge_servers(servers, is_added, change.configuration, origin, change.expectation._replace(seconds=seconds))
 
 
-def run_trial(change: Change, origin: Origin, old_root: str, scratch: str) -> List[Finding]:
+def run_trial(change: Change, policy: PolicyTrial, origin: Origin, old_root: str, scratch: str) -> List[Finding]:
     last_attempt = time.monotonic() + TRIAL_SECONDS - ATTEMPT_SECONDS - 1
     configuration = change.configuration
     sandbox.make_read_only_except(scratch)
     postfix = ThrowawayPostfix(configuration, change.folder, scratch)
     postfix.install(change.root, change.paths)
+    ask_policy = policy.prepare(postfix)
     # These addresses are reserved for documentation, so that they are not in mynetworks.
     stranger = "203.0.113.113" if has_ipv4(configuration.settings) else "2001:db8:113::113"
     needed: List[Server] = []
     hosts = sorted({one[0] for server in change.servers for one in sockets_of(server) if not isinstance(one, str)})
     with sandbox.private_network(stranger), postfix.resolving(hosts):
         finding = try_services(postfix, stranger, needed)
+        of_policy = [] if finding else ask_policy()
         postfix.stop()
     if finding:
         return [finding]
@@ -169,13 +177,14 @@ def run_trial(change: Change, origin: Origin, old_root: str, scratch: str) -> Li
     remaining = [server for server in change.servers if not sockets_of(server)]
     remaining += [server for server in needed if not any(is_same(server, named) for named in change.servers)]
     seconds = min(change.expectation.seconds, int(last_attempt - time.monotonic()))
-    return judge(change, remaining, origin, seconds, old_root)
+    return of_policy + judge(change, remaining, origin, seconds, old_root)
 
 
 def read_change(expectation: str, folder: str, copy: str, *paths: str) -> Change:
     new = read_configuration(folder, copy, ["alias_database"])
     expected = Expectation(**json.loads(expectation))
     expected = expected._replace(seconds=scaled(expected.seconds))
+    old: Optional[Configuration]
     try:
         old = read_configuration(folder)
         findings = judge_removed_filters(old, new, expected.serves)
@@ -183,17 +192,22 @@ def read_change(expectation: str, folder: str, copy: str, *paths: str) -> Change
         jailed_before = services_in_empty_jail(old)
     except subprocess.CalledProcessError:
         # The change may be the repair of a configuration that postconf cannot read.
-        findings, old_servers, missing_before, jailed_before = [], [], set(), set()
+        old, findings, old_servers, missing_before, jailed_before = None, [], [], set(), set()
     root = copy[: -len(folder)]
     findings += judge_transports(missing_transports(new, root), missing_before)
     findings += judge_jails(services_in_empty_jail(new, root), jailed_before)
-    return Change(folder, root, list(paths), new, named_servers(new), old_servers, expected, findings)
+    findings += judge_recipients(old, new, root) if old else []
+    return Change(folder, root, list(paths), new, old, named_servers(new), old_servers, expected, findings)
 
 
 def main() -> None:
     sandbox.end_with_parent()
     os.umask(0o022)
-    change = read_change(*sys.argv[2:])
+    change, stated = read_change(*sys.argv[3:]), Policy(**json.loads(sys.argv[2]))
+    policy = PolicyTrial(stated, change.folder, change.root, change.configuration)
+    await_hops = begin_hop_trial(
+        change.folder, change.root, change.paths, change.old, change.configuration, change.expectation.addresses, stated
+    )
     await_start = begin_start_trial(sys.argv[1].split(), change.folder, change.root, change.paths, change.configuration)
     settings, expectation = change.configuration.settings, change.expectation
     scratch = tempfile.mkdtemp(prefix="trial-", dir=change.root)
@@ -213,9 +227,10 @@ def main() -> None:
         return
     deadline = time.monotonic() + TRIAL_SECONDS - 1
     try:
-        findings += run_trial(change, origin, old_root, scratch)
+        findings += run_trial(change, policy, origin, old_root, scratch)
         if not any(finding.kind == "fails" for finding in findings):
             findings += await_start(max(0, deadline - time.monotonic()))
+            findings += await_hops(max(0, deadline - time.monotonic()))
     except (subprocess.CalledProcessError, OSError) as error:
         findings.append(Finding("no-sandbox" if isinstance(error, PermissionError) else "incomplete", "", [str(error)]))
     print_findings(findings)

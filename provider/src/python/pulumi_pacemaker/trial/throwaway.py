@@ -1,4 +1,4 @@
-"""A Postfix that runs on the private copy inside the sandbox, with an empty queue and without delivery agents."""
+"""A Postfix that runs on the private copy inside the sandbox, with an empty queue and without a way to deliver."""
 
 import contextlib
 import glob
@@ -34,6 +34,7 @@ PROGRAMS = "anvil cleanup dnsblog pickup postscreen proxymap qmgr smtpd tlsmgr t
 QUEUES = "active bounce corrupt defer deferred flush hold incoming maildrop private public saved trace".split()
 JAIL_FILES = "host.conf hosts localtime nsswitch.conf resolv.conf services".split()
 FIRST_PORT = 20000
+POLL_SECONDS = 0.002
 # The parameters that name tables to which Postfix writes.
 CACHES = r"address_verify_map|.*_cache_(map|database)|proxy_write_maps"
 
@@ -64,6 +65,8 @@ class ThrowawayPostfix:
     def __init__(self, configuration: Configuration, folder: str, scratch: str) -> None:
         self.settings = configuration.settings
         self.services = [service for service in configuration.services if service.program in PROGRAMS]
+        # Without those that `add_service` adds.
+        self.own_services = list(self.services)
         self.folder = folder
         self.scratch = scratch
         self.loopback = "127.0.0.1" if has_ipv4(self.settings) else "::1"
@@ -72,6 +75,10 @@ class ThrowawayPostfix:
         self.log: List[str] = []
         self.log_socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.master: Optional["subprocess.Popen[bytes]"] = None
+
+    def add_service(self, service: Service, options: Dict[str, str]) -> None:
+        self.services.append(service)
+        self.options[label(service)] = options
 
     def install(self, root: str, paths: List[str]) -> None:
         """Puts the copy at the real paths, and our own queue, data directory and syslog socket at the node's."""
@@ -215,7 +222,7 @@ class ThrowawayPostfix:
     def wait_until(self, is_done: Callable[[], bool], seconds: float) -> None:
         end = time.monotonic() + seconds
         while not is_done() and time.monotonic() < end and not any(map(is_fatal, self.log)):
-            self.read_log(0.01)
+            self.read_log(POLL_SECONDS)
         self.read_log(0)
 
     def read_log(self, seconds: float) -> None:
