@@ -21,7 +21,8 @@ export function diagnoseExpectations({ service, byNode }: StackPolicy): Diagnost
   function withNodes(textsOf: (report: PolicyReport) => readonly string[]): [string, string[]][] {
     const nodes = new Map<string, string[]>();
     for (const node of [...byNode.keys()].sort())
-      for (const text of textsOf(byNode.get(node) ?? { faults: [] })) nodes.set(text, [...(nodes.get(text) ?? []), node]);
+      for (const text of textsOf(byNode.get(node) ?? { faults: [] }))
+        nodes.set(text, [...(nodes.get(text) ?? []), node]);
     return [...nodes];
   }
   return [

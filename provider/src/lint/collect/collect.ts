@@ -90,7 +90,10 @@ export async function collectLintEvidence(
   );
   const relaying = await asking;
   const statusAfter = await (isOwnSide ? readPartitionStatus : readStatus)(clusterNode);
-  return { evidence: { ...clusterEvidence, nodes, relaying, status: withoutChangedResources(status, statusAfter) }, unseen };
+  return {
+    evidence: { ...clusterEvidence, nodes, relaying, status: withoutChangedResources(status, statusAfter) },
+    unseen,
+  };
 }
 
 /** The inspection script runs without sudo, so for a login other than root it leaves out files such as passwords. */

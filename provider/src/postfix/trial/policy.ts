@@ -32,7 +32,10 @@ export const expectFilePath = (folder: string, resource: string): string =>
 /** Returns the file from which the trial and the check read the expectations. A node that never had any gets none. */
 export function planExpectFile(
   path: string,
-  { expect = [], service }: { readonly expect?: readonly Expectation[] | undefined; readonly service?: string | undefined },
+  {
+    expect = [],
+    service,
+  }: { readonly expect?: readonly Expectation[] | undefined; readonly service?: string | undefined },
   seen: ObservedFiles,
 ): DesiredFile[] {
   if (expect.length === 0 && seen[path]?.sha256 === undefined) return [];
@@ -60,6 +63,11 @@ export interface PolicyReport {
 }
 
 /** Returns the Python program that asks a throw-away Postfix on the node's files, and prints a `PolicyReport`. */
-export function policyProgram(question: PolicyQuestion, service: string, instance: string, scale: TimeoutScale): string {
+export function policyProgram(
+  question: PolicyQuestion,
+  service: string,
+  instance: string,
+  scale: TimeoutScale,
+): string {
   return programOf("trial.report", scale, [question, service, ...findConfigFolderCommand(instance)]);
 }

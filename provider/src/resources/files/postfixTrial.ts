@@ -132,7 +132,10 @@ export function postfixTrial(options: TrialOptions): Trial {
       ...paths,
     ],
     live: pythonCommand("-c", programOf("trial.live", scale), folder),
-    refusing: ["fails", "new-start", "worse", "new-server", "new-transport", "new-jail", "removed-filter"].concat("broken-expectation", Object.keys(harms)),
+    refusing: ["fails", "new-start", "worse", "new-server", "new-transport", "new-jail", "removed-filter"].concat(
+      "broken-expectation",
+      Object.keys(harms),
+    ),
     isAccepted,
     inPreview(finding) {
       // Any resource of the program, also one of another provider, may start the server before the rollout.

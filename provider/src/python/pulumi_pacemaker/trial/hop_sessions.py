@@ -98,7 +98,9 @@ def try_new_routes(routes: List[ChangedRoute], root: str) -> List[Trial]:
 def lacks_package(route: ChangedRoute) -> bool:
     program = route.new.service.program
     has_authorities = any(map(os.path.exists, of_any_distribution("authorityBundles")))
-    return logs_in(route.settings, program) and not (has_authorities and mechanism_package(program, route.settings, {})[1])
+    return logs_in(route.settings, program) and not (
+        has_authorities and mechanism_package(program, route.settings, {})[1]
+    )
 
 
 def judge(route: ChangedRoute, outcome_before: str, trial: Trial) -> Optional[Finding]:

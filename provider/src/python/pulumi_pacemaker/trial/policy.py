@@ -55,5 +55,6 @@ class PolicyTrial:
                 openings = added_openings(openings, self.find_old_openings(None))
         if not openings:
             return []
-        name = name_of_harm("open-relay", (os.fsencode(repr((one.service, *one.envelope))) for one in openings))
+        particulars = [os.fsencode(text) for one in openings for text in (one.service, *one.envelope, *one.rules)]
+        name = name_of_harm("open-relay", particulars)
         return [Finding("open-relay", name, [OWN_WORDS + one.describe() for one in openings])]

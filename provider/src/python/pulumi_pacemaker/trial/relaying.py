@@ -15,6 +15,7 @@ OUTSIDERS = {4: "192.88.99.113", 6: "2001:2::113"}
 FOREIGN_SENDER, FOREIGN_RECIPIENT = "someone@outsider.example", "someone@elsewhere.example"
 # By the IP version: no site has a network with a shorter prefix.
 SHORTEST_PREFIX = {4: 8, 6: 16}
+RULES = ("relay_domains", "smtpd_recipient_restrictions", "smtpd_relay_restrictions")
 MOST_SENDER_BYTES = 1 << 20
 
 
@@ -22,6 +23,8 @@ class Opening(NamedTuple):
     service: str
     envelope: Envelope
     reply: str
+    # The settings that decide who may relay.
+    rules: List[str]
 
     def describe(self) -> str:
         client, sender, recipient, _ = self.envelope
@@ -63,21 +66,19 @@ def find_openings(questions: Questions) -> List[Opening]:
         smtpd = listener.twin
         if not listener.is_public or smtpd.settings["smtpd_tls_req_ccert"].lower() == "yes":
             continue
-        clients = outsiders(smtpd.settings["mynetworks"] if "mynetworks" in smtpd.options else questions.networks, versions)
+        networks = smtpd.settings["mynetworks"] if "mynetworks" in smtpd.options else questions.networks
+        clients, rules = outsiders(networks, versions), [networks, *(smtpd.settings.get(name, "") for name in RULES)]
         envelopes = [Envelope(client, FOREIGN_SENDER, FOREIGN_RECIPIENT) for client in clients]
         envelopes += [Envelope(clients[0], one, FOREIGN_RECIPIENT) for one in dict.fromkeys(forged_senders(smtpd))]
         for envelope in envelopes:
             answer = questions.ask(listener, envelope)
             if answer.is_accepted():
-                openings.append(Opening(label(listener.service), envelope, answer.reply))
+                openings.append(Opening(label(listener.service), envelope, answer.reply, rules))
     return openings
 
 
 def added_openings(new: List[Opening], old: List[Opening]) -> List[Opening]:
     """A service that relays for a client with any sender does so with each one."""
     known = {(one.service, one.envelope) for one in old}
-    return [
-        one
-        for one in new
-        if known.isdisjoint((one.service, one.envelope._replace(sender=s)) for s in (one.envelope.sender, FOREIGN_SENDER))
-    ]
+    added = [one for one in new if (one.service, one.envelope) not in known]
+    return [one for one in added if (one.service, one.envelope._replace(sender=FOREIGN_SENDER)) not in known]

@@ -79,7 +79,7 @@ def in_background(work: Callable[[], Result], has_namespaces: bool = False) -> C
 
 
 def on_demand(work: Callable[[], Result]) -> Callable[[Optional[float]], Result]:
-    """Like `in_background`, but the work begins only with the call. It is outside of any sandbox that we enter later."""
+    """Like `in_background`, but the work begins only with the call. It stays outside of a sandbox that we enter."""
     reader, writer = os.pipe()
 
     def await_call() -> Result:
