@@ -4,9 +4,13 @@ Each smtpd gets a twin, which lets us name the client and its login with XCLIENT
 discard(8), which logs the next hop.
 """
 
+import contextlib
 import copy
+import os
 import re
+import socket
 import subprocess
+import threading
 from typing import Dict, List, NamedTuple, Optional
 
 from pulumi_pacemaker.postfix.configuration import (
@@ -31,11 +35,12 @@ OF_TWIN = {
     "smtpd_upstream_proxy_protocol": "",
     # Otherwise our own address would be judged before XCLIENT.
     "smtpd_delay_reject": "yes",
-    # With these, smtpd needs neither a certificate nor a SASL server.
+    # With these, smtpd needs no certificate, and `greet_as_dovecot` can be its SASL server.
     "smtpd_tls_security_level": "none",
     "smtpd_tls_wrappermode": "no",
     "smtpd_tls_req_ccert": "no",
-    "smtpd_tls_auth_only": "yes",
+    "smtpd_tls_auth_only": "no",
+    "smtpd_sasl_security_options": "noanonymous",
     "smtpd_sasl_type": "dovecot",
     # The next hop is the one after the filter.
     "content_filter": "",
@@ -115,6 +120,23 @@ class Dialogue(Session):
             self.last = self.ask(command)[-1]
 
 
+def greet_as_dovecot(path: str) -> None:
+    """permit_sasl_authenticated ignores the login of XCLIENT unless smtpd has a SASL server. That is asked nothing."""
+    server = socket.socket(socket.AF_UNIX)
+    server.bind(path)
+    os.chmod(path, 0o666)
+    server.listen()
+
+    def greet() -> None:
+        connections = []
+        while True:
+            with contextlib.suppress(ConnectionError):
+                connections.append(server.accept()[0])
+                connections[-1].sendall(b"VERSION\t1\t0\nMECH\tPLAIN\tplaintext\nSPID\t1\nCUID\t1\nDONE\n")
+
+    threading.Thread(target=greet, daemon=True).start()
+
+
 def networks_of(folder: str) -> str:
     """Returns mynetworks. Call it outside of the sandbox, because the default depends on the node's interfaces."""
     try:
@@ -131,6 +153,8 @@ class Questions:
         self.configuration = configuration
         self.networks = networks
         self.databases = [server.endpoint for server in named_servers(configuration) if server.kind == "database"]
+        self.sasl_socket = postfix.scratch + "/sasl"
+        greet_as_dovecot(self.sasl_socket)
         self.listeners: List[Listener] = []
         for service in configuration.services:
             smtpd = with_helpers(service, configuration.services)[-1]
@@ -150,7 +174,7 @@ class Questions:
         if "mynetworks" not in smtpd.options and len(self.networks) < MOST_OPTION_BYTES:
             options["mynetworks"] = self.networks
         twin = smtpd._replace(name=f"twin{len(self.listeners)}:25", type="inet", columns=["n", "-", "n", "-", "-"])
-        self.postfix.add_service(twin, {**options, **OF_TWIN})
+        self.postfix.add_service(twin, {**options, **OF_TWIN, "smtpd_sasl_path": self.sasl_socket})
         return twin
 
     def add_deliveries(self) -> None:
