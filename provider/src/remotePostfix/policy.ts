@@ -8,6 +8,7 @@ import { runNodeProgram } from "./python";
 
 export interface StackPolicy {
   readonly service: string;
+  /** Undefined for a node that could not be asked, or has no Postfix. */
   readonly byNode: ReadonlyMap<string, PolicyReport | undefined>;
 }
 
@@ -24,11 +25,11 @@ export function askPolicy(
   const reads = findPostfixStacks(cib)
     .filter(isWanted)
     .map(async ({ service, instance }) => {
-      const byNode = await queryNodes(session, nodes, async (clusterNode): Promise<PolicyReport> => {
+      const byNode = await queryNodes(session, nodes, async (clusterNode): Promise<PolicyReport | undefined> => {
         const source = policyProgram(question, service.id, instance, clusterNode.host);
         const program = { name: "the trial of the policy", source, timeoutSeconds, shownFields: ["faults", "error"] };
         const result = await runNodeProgram<PolicyReport>(session, clusterNode, program);
-        return "output" in result ? result.output : { faults: [], error: result.error };
+        return "output" in result ? result.output : undefined;
       });
       return { service: service.id, byNode };
     });

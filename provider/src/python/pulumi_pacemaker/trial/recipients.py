@@ -2,21 +2,22 @@
 
 import collections
 import contextlib
+import itertools
 import os
 import re
-from typing import Dict, List, Optional, Set
+from typing import Dict, List, Optional, Pattern, Set
 
 from pulumi_pacemaker.base.findings import OWN_WORDS, Finding
 from pulumi_pacemaker.base.opening import read_regular
 from pulumi_pacemaker.postfix.configuration import Configuration
-from pulumi_pacemaker.postfix.entries import differing_parts, entries_of
+from pulumi_pacemaker.postfix.entries import differing_parts
 from pulumi_pacemaker.trial.harms import name_of_harm
 
 LISTS = ("local_recipient_maps", "relay_recipient_maps", "virtual_alias_maps", "virtual_mailbox_maps")
 TABLE = r"\b(?:hash|btree|lmdb|cdb|dbm|sdbm|texthash|regexp|pcre):(/[^\s,{}]+)|\b(inline:\{(?:[^{}]|\{[^{}]*\})*\})"
 ACCESS_TABLE = rf"\bcheck_recipient_access[\s,]+(?:proxy:)?(?:{TABLE})"
 # An access table is a list of recipients as far as it lets them pass.
-PASSING = re.compile(rb"(?i)(ok|dunno|permit\w*)\b")
+PASSING = rb"(?=\s+(?:ok|dunno|permit\w*)\b)"
 # With fewer, the loss of a domain's recipients from a longer list is ordinary work.
 LEAST_OF_DOMAIN = 10
 MOST_BYTES = 1 << 30
@@ -41,16 +42,25 @@ def source_of(table: str, root: str = "") -> bytes:
     return b""
 
 
+def key_pattern(use: str, domain: bytes = b"") -> Pattern[bytes]:
+    key = rb"[^\s@]*@" + re.escape(domain) + rb"(?!\S)" if domain else rb"\S+"
+    return re.compile(rb"(?mi)^(?!#)" + key + (b"" if use in LISTS else PASSING))
+
+
 def recipients_in(source: bytes, use: str) -> Set[bytes]:
-    return {key for key, value in entries_of(source).items() if use in LISTS or PASSING.match(value)}
+    return set(key_pattern(use).findall(source.lower()))
+
+
+def by_domain(keys: Set[bytes]) -> Dict[bytes, int]:
+    return collections.Counter(key.partition(b"@")[2] for key in keys)
 
 
 def describe_loss(lost: Set[bytes], before: Set[bytes], is_emptied: bool) -> Optional[str]:
     # The only entry of a list may be replaced.
     if len(lost) * 2 > len(before) and (len(lost) > 1 or is_emptied):
         return f"{len(lost)} of its {len(before)} entries"
-    lost_of, before_of = (collections.Counter(key.partition(b"@")[2] for key in keys) for keys in (lost, before))
-    for domain, count in lost_of.most_common():
+    before_of = by_domain(before)
+    for domain, count in sorted(by_domain(lost).items()):
         if domain and count >= LEAST_OF_DOMAIN and count * 2 > before_of[domain]:
             return f"{count} of its {before_of[domain]} entries for one domain"
     return None
@@ -62,9 +72,14 @@ def is_small_change(table: str, use: str, root: str) -> bool:
         return True
     old = source_of(table)
     before, after = (recipients_in(part, use) for part in differing_parts(old, source_of(table, root)))
-    lost = len(before - after)
-    start = old[: 1 << 16].rpartition(b"\n")[0]
-    return lost == 0 or (lost < LEAST_OF_DOMAIN and len(recipients_in(start, use)) >= 2 * lost)
+    lost = before - after
+
+    def is_at_most_half(domain: bytes, count: int) -> bool:
+        first = itertools.islice(key_pattern(use, domain).finditer(old), 2 * count)
+        return len({found.group().lower() for found in first}) == 2 * count
+
+    of_domains = [(domain, count) for domain, count in by_domain(lost).items() if domain and count >= LEAST_OF_DOMAIN]
+    return all(itertools.starmap(is_at_most_half, [(b"", len(lost)), *of_domains]))
 
 
 def judge_recipients(old: Configuration, new: Configuration, root: str) -> List[Finding]:

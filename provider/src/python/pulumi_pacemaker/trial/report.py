@@ -45,5 +45,5 @@ def main() -> None:
     question, service, *command = sys.argv[1:]
     try:
         print(json.dumps(report(question, service, output_of(*command)[-1])))
-    except OSError as error:
+    except (OSError, ValueError) as error:
         print(json.dumps({"faults": [], "error": str(error) or "Postfix has not answered in time"}))
