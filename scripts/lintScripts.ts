@@ -33,9 +33,9 @@ const pythonRoot = "provider/src/python";
 const layers = [
   ["base"],
   ["postfix", "pacemaker", "network"],
-  ["trial", "intake", "delivery", "decision"],
+  ["intake", "delivery", "decision"],
   ["tasks", "nexthop"],
-  ["check"],
+  ["check", "trial"],
   ["daemon"],
   ["agent", "rollout"],
 ];

@@ -67,6 +67,7 @@ export {
   PostfixConfiguration,
   type PostfixArgs,
   type PostfixConfigurationArgs,
+  type PostfixExpectation,
   type PostfixMapArgs,
   type PostfixSetting,
   type PostfixValue,

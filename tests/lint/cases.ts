@@ -873,6 +873,12 @@ export const cases: Readonly<Record<string, Case>> = {
     has: [["dkim", undefined, signedBy(mail + dkim)]],
     hasNot: [signedBy(dkim + mail), signedBy(mail + web()), { ...signedBy(mail + dkim), nodes: {} }],
   },
+  "open-relay": {
+    has: [
+      ["mail", undefined, { relaying: [{ service: "mail", byNode: new Map([["node-02", { faults: ["250"] }]]) }] }],
+    ],
+    hasNot: [{ relaying: [{ service: "mail", byNode: new Map([["node-02", { faults: [], error: "no root" }]]) }] }],
+  },
   "unsafe-spool": {
     has: [
       ["disk", undefined, { resources: `<group id="g">${spool()}${mail}</group>`, properties: unfenced }],

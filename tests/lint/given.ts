@@ -30,6 +30,7 @@ export interface Given {
   readonly view?: LintEvidence["view"];
   readonly longestOutage?: number;
   readonly deviceTrials?: LintEvidence["deviceTrials"];
+  readonly relaying?: LintEvidence["relaying"];
   /** How many nodes. Default: 3. */
   readonly count?: number;
 }
@@ -133,6 +134,7 @@ export function evidence(given: Given): LintEvidence {
     ...(quorumFlags && { quorumFlags }),
     ...(given.view && { view: given.view }),
     deviceTrials: given.deviceTrials ?? [],
+    relaying: given.relaying ?? [],
     longestOutage: given.longestOutage,
   });
 }

@@ -89,6 +89,7 @@ export type DiagnosticCode =
   // A next hop refuses some nodes and serves others, or it refuses all.
   | "node-refused"
   | "hop-refuses"
+  | "broken-expectation"
   | "certificate-expiry"
   | "postfix-differs"
   | "postfix-uncompared"

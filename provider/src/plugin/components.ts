@@ -21,6 +21,8 @@ const postfixFields = fieldsOf<SmtpStackArgs["postfix"]>({
   tls: true,
   files: true,
   trial: true,
+  expect: true,
+  accept: true,
   undoRemoved: true,
 });
 const healthCheckFields = fieldsOf<HealthCheckArgs>({

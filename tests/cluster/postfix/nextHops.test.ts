@@ -44,11 +44,11 @@ test(`a next hop that refuses a node (${suite})`, async (t) => {
   const names = lab.nodes.map(({ name }) => name);
   const addressesOf = (nodes: readonly string[]): string[] => lab.hosts.filter((_, at) => nodes.includes(names[at]!));
   const refuse = (...nodes: string[]) => relay.apply({ refuses: addressesOf(nodes) });
-  const stack = (inputs: object = {}, main: object = {}, maps: object = {}): string =>
+  const stack = (inputs: object = {}, main: object = {}, maps: object = {}, trial = true): string =>
     program({
       ...coldInputs,
       ...inputs,
-      postfix: { main: { relay_domains: "dest.test", relayhost: relayHost, ...main }, maps },
+      postfix: { main: { relay_domains: "dest.test", relayhost: relayHost, ...main }, maps, trial },
     });
   const project = await makeProject(t, lab, { program: stack() });
   const up = async (text: string): Promise<string> => {
@@ -110,8 +110,9 @@ test(`a next hop that refuses a node (${suite})`, async (t) => {
       smtp_sasl_security_options: "noanonymous",
       smtp_sasl_password_maps: "hash:/etc/postfix/passwords",
     };
+    // The trial would refuse the wrong password.
     const withPassword = (password: string) =>
-      stack({}, main, { passwords: { content: `${relayHost} u:${password}\n` } });
+      stack({}, main, { passwords: { content: `${relayHost} u:${password}\n` } }, false);
     const wrong = `AUTH PLAIN .*${Buffer.from("\0u\0bad").toString("base64")}`;
     await relay.apply({ offersLogin: true, rules: [{ command: wrong, reply: "535 5.7.8 Wrong password" }] });
     relay.forget();

@@ -71,7 +71,7 @@ export async function judge(
     // The cluster could not recover from a lost node, or the loss of one disk would lose mail.
     ...describeRemarks(explanation, "node-unclean", "unfenced-node", "fencing-failed", "one-copy"),
     // Some clients or messages suffer now.
-    ...describeRemarks(explanation, "network-fault"),
+    ...describeRemarks(explanation, "network-fault", "broken-expectation"),
     ...explanation.smtp.flatMap(describeSmtpWarnings),
     ...describeRemarks(explanation, "mail-stalls", "mail-waits", "hop-refuses", "node-refused"),
     // The next failure would be an outage.

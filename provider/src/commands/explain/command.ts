@@ -1,6 +1,7 @@
 /** `pulumi-pacemaker explain`: reports why a resource is not running, or why it runs on its node. */
 import { probeSmtp, probeStandbys } from "../../remotePostfix/intake";
 import { readDeliveries } from "../../remotePostfix/delivery";
+import { checkExpectations } from "../../diagnosis/expectations";
 import { tryNextHops } from "../../remotePostfix/nextHops";
 import { diagnoseNextHops, withPublishedTrials } from "../../diagnosis/nextHops";
 import { readSpoolReplicas } from "../../remotePostfix/replicas";
@@ -167,6 +168,7 @@ async function collectExplanation(
     unmanaged,
     deliveries,
     hops,
+    expectations,
     replication,
     membership,
     network,
@@ -182,6 +184,7 @@ async function collectExplanation(
     counting.then((found) => findUnmanagedServices(session, inspection, found)),
     counting.then((found) => readDeliveries(session, found)),
     tryNextHops(session, inspection, ({ service }) => requested.has(service.id)),
+    checkExpectations(session, inspection, requested),
     counting.then((found) => readSpoolReplicas(session, inspection, found)),
     inspectMembership(session, inspection.view),
     surveyNetwork(session, inspection, (id) => requested.has(id)),
@@ -203,6 +206,7 @@ async function collectExplanation(
     ...hops.flatMap((trials) =>
       diagnoseNextHops(withPublishedTrials(inspection.cib, inspection.evidence.placement, trials)),
     ),
+    ...expectations,
     ...refusedUnits,
     ...outdated,
     ...differing.flatMap((one) => diagnoseDifferingNodes(session, one, outdatedNodes)),

@@ -54,6 +54,7 @@ import { findPostfixLeftovers } from "./postfixLeftovers";
 import { warnOfMissingPackages } from "./postfixNeeds";
 import { postfixTrial } from "./postfixTrial";
 import { expectServers, type ServerExpectation } from "../../postfix/trial/expectation";
+import { expectFilePath, planExpectFile } from "../../postfix/trial/policy";
 import type { PostfixConfigurationArgs, PostfixConfigurationOutputs } from "../../sdk/postfixConfiguration";
 import { maxDisruptionSchema } from "../commonSchema";
 import type { ResourceType } from "../../lifecycle/resourceType";
@@ -233,8 +234,11 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
   };
   const postfixOn = (nodes: readonly FilesNode[]): DeclaredPostfix =>
     withPostfixPermissions(session, changeKey(postfixConfiguration, inputs), postfix, nodes);
-  const wanted: DeclaredFiles["wanted"] = (target, others = []) =>
-    planPostfixFiles(resourceId, postfixOn([target, ...others]), parseNodePostfix(resourceId, target));
+  const expectFile = expectFilePath(folder, resourceId);
+  const wanted: DeclaredFiles["wanted"] = (target, others = []) => {
+    const planned = planPostfixFiles(resourceId, postfixOn([target, ...others]), parseNodePostfix(resourceId, target));
+    return { ...planned, files: [...planned.files, ...planExpectFile(expectFile, inputs, target.inspection.files)] };
+  };
   return {
     session,
     resource: resourceId,
@@ -247,7 +251,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     perNode: perNodeParameters(postfix.main),
     active: address ?? service,
     look: {
-      paths: managedPostfixPaths(postfix),
+      paths: [...managedPostfixPaths(postfix), expectFile],
       texts: [main, master],
       owners: declaredPostfixFiles(postfixOn([])),
       reports: [
@@ -276,6 +280,9 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
             pathsOfOthers: session.program
               .checkedResources()
               .flatMap((other) => other.type.providedFiles?.(other.inputs) ?? []),
+            accept: inputs.accept,
+            // A node that somebody has changed must still get its new certificate.
+            expectFile: isCertificateOnly() ? undefined : expectFile,
             expectation: (target, isPreflight) => serverExpectation(session, inputs, target, isPreflight),
             warn: session.reporter.warnOnce,
             scale: session.connection,
