@@ -68,6 +68,7 @@ export {
   PostfixConfiguration,
   type PostfixArgs,
   type PostfixConfigurationArgs,
+  type PostfixExpectation,
   type PostfixMapArgs,
   type PostfixSetting,
   type PostfixValue,

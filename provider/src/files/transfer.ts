@@ -8,7 +8,7 @@ import { uploadPieces, type SentFile, type StageRequest, type Upload } from "./s
 const inlineLength = 256 << 10;
 
 /** How much compressed text one command carries. */
-const batchLength = 2 << 20;
+const batchLength = 512 << 10;
 
 /** A slow node builds a table at least this fast. */
 const bytesPerSecond = 200_000;
@@ -41,12 +41,14 @@ export async function sendFiles({ at, files }: NodeRollout): Promise<Pick<StageR
 /** Yields at least one batch. */
 function* batchesOf({ pieces, content }: DesiredFile): Generator<string[]> {
   let batch: string[] = [];
+  let length = 0;
   for (const piece of pieces?.() ?? [content]) {
-    if (batch.join("").length > batchLength) {
+    if (length > batchLength) {
       yield batch;
-      batch = [];
+      [batch, length] = [[], 0];
     }
     batch.push(deflateSync(encodeContent(piece), { level: 1 }).toString("base64"));
+    length += batch.at(-1)!.length;
   }
   yield batch;
 }

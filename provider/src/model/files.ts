@@ -102,6 +102,7 @@ export const digestOf = ({ digest, content }: Pick<DesiredFile, "digest" | "cont
  */
 export function encodeContent(content: string): Buffer {
   const parts = content.split(/([\uDC80-\uDCFF])/u);
+  if (parts.length === 1) return Buffer.from(content);
   return Buffer.concat(
     parts.map((part, index) =>
       index % 2 === 1 ? Buffer.from([part.charCodeAt(0) & 0xff]) : Buffer.from(part, "utf8"),

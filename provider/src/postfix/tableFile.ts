@@ -8,7 +8,8 @@ import type { TextFormat } from "./textFormats";
 
 export const maxTableFileBytes = 256 << 20;
 
-const blockBytes = 256 << 10;
+/** V8 frees a larger string much later. */
+const blockBytes = 48 << 10;
 
 /** How the nodes read the table. A table of aliases gets a colon after each name. */
 export type TableFormat = TextFormat | "aliases";

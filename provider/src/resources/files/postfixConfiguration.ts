@@ -56,6 +56,7 @@ import { findPostfixLeftovers } from "./postfixLeftovers";
 import { warnOfMissingPackages } from "./postfixNeeds";
 import { postfixTrial } from "./postfixTrial";
 import { expectServers, type ServerExpectation } from "../../postfix/trial/expectation";
+import { expectFilePath, planExpectFile } from "../../postfix/trial/policy";
 import type { PostfixConfigurationArgs, PostfixConfigurationOutputs } from "../../sdk/postfixConfiguration";
 import { maxDisruptionSchema } from "../commonSchema";
 import type { ResourceType } from "../../lifecycle/resourceType";
@@ -240,8 +241,11 @@ function declareFiles(session: ClusterSession, inputs: Inputs, previous?: Inputs
   };
   const postfixOn = (nodes: readonly FilesNode[]): DeclaredPostfix =>
     withPostfixPermissions(session, changeKey(postfixConfiguration, inputs), postfix, nodes);
-  const wanted: DeclaredFiles["wanted"] = (target, others = []) =>
-    planPostfixFiles(resourceId, postfixOn([target, ...others]), parseNodePostfix(resourceId, target));
+  const expectFile = expectFilePath(folder, resourceId);
+  const wanted: DeclaredFiles["wanted"] = (target, others = []) => {
+    const planned = planPostfixFiles(resourceId, postfixOn([target, ...others]), parseNodePostfix(resourceId, target));
+    return { ...planned, files: [...planned.files, ...planExpectFile(expectFile, inputs, target.inspection.files)] };
+  };
   const onlyTableOf = ({ at, paths }: NodeRollout): string | undefined =>
     findOnlyTable(mapSourcePaths(postfix), paths, at.inspection.files);
   const needsNoReload = (node: NodeRollout): boolean => {
@@ -261,7 +265,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs, previous?: Inputs
     perNode: perNodeParameters(postfix.main),
     active: address ?? service,
     look: {
-      paths: managedPostfixPaths(postfix),
+      paths: [...managedPostfixPaths(postfix), expectFile],
       texts: [main, master],
       owners: declaredPostfixFiles(postfixOn([])),
       reports: [
@@ -292,6 +296,9 @@ function declareFiles(session: ClusterSession, inputs: Inputs, previous?: Inputs
             pathsOfOthers: session.program
               .checkedResources()
               .flatMap((other) => other.type.providedFiles?.(other.inputs) ?? []),
+            accept: inputs.accept,
+            // A node that somebody has changed must still get its new certificate.
+            expectFile: isCertificateOnly() ? undefined : expectFile,
             expectation: (target, isPreflight) => serverExpectation(session, inputs, target, isPreflight),
             warn: session.reporter.warnOnce,
             scale: session.connection,
