@@ -1,0 +1,1 @@
+"""Finds messages in the logs of one node, for the command `trace`."""
