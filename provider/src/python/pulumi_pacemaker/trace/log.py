@@ -4,6 +4,7 @@ import collections
 import contextlib
 import math
 import time
+from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Callable, Deque, Dict, Generator, Iterable, Iterator, List, Optional, Sequence, Set, Tuple
 
 from pulumi_pacemaker.trace.entries import Entry, parse
@@ -48,20 +49,24 @@ class Log:
     def entries(self, number: int, texts: Iterable[str]) -> Iterator[Entry]:
         return filter(None, (self.entry_of(number, hit) for hit in self.hits(number, texts)))
 
-    def newest_first(self, number: int, texts: Sequence[str]) -> Iterator[Entry]:
-        last: Optional[bytes] = None
-        while True:
-            kept: Deque[bytes] = collections.deque(maxlen=MOST_HITS)
-            with contextlib.closing(self.hits(number, texts)) as hits:
-                kept.extend(iter(hits.__next__, last))
-            for hit in reversed(kept):
-                self.check_time()
-                entry = self.entry_of(number, hit)
-                if entry:
-                    yield entry
-            if len(kept) < MOST_HITS:
-                return
-            last = kept[0]
+    def last_hits(self, number: int, texts: Sequence[str], before: Optional[bytes] = None) -> Deque[bytes]:
+        with contextlib.closing(self.hits(number, texts)) as hits:
+            return collections.deque(iter(hits.__next__, before), MOST_HITS)
+
+    def newest_first(self, numbers: Sequence[int], texts: Sequence[str]) -> Iterator[Entry]:
+        """Takes the pieces newest first. A second grep reads ahead in a plain file, where a piece takes little time."""
+        with ThreadPoolExecutor(2) as pool:
+            ahead: Dict[int, "Future[Deque[bytes]]"] = {}
+            for at, number in enumerate(numbers):
+                for one in numbers[at : at + 3]:
+                    if one not in ahead and not self.pieces[one].command:
+                        ahead[one] = pool.submit(self.last_hits, one, texts)
+                hits = ahead.pop(number).result() if number in ahead else self.last_hits(number, texts)
+                while hits:
+                    for hit in reversed(hits):
+                        self.check_time()
+                        yield from filter(None, [self.entry_of(number, hit)])
+                    hits = self.last_hits(number, texts, hits[0]) if len(hits) == MOST_HITS else collections.deque()
 
     def around(self, entry: Entry, seconds: float) -> List[int]:
         """The entry's piece, and its neighbours if they are that near in time."""

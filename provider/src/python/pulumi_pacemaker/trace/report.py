@@ -110,15 +110,11 @@ def describe(leg: Leg, queue: Optional[str], query: Query) -> Json:
     }
 
 
-def describe_all(messages: List[List[Leg]], query: Query, directory: str) -> List[List[Json]]:
-    legs = sorted((leg for message in messages for leg in message), key=lambda leg: leg[0].place)
-    # Only the last user of a queue id can have the file.
-    last = {leg[0].queue_id: leg for leg in legs if leg[0].queue_id}
-    queues = find_queues(directory, {queue_id for queue_id, leg in last.items() if not has_ended(leg)})
-    return [
-        [describe(leg, queues.get(leg[0].queue_id) if last.get(leg[0].queue_id) is leg else None, query) for leg in one]
-        for one in messages
-    ]
+def describe_all(messages: List[List[Leg]], search: Search, directory: str) -> List[List[Json]]:
+    firsts = [leg[0] for legs in messages for leg in legs if leg[0].place in search.open]
+    queues = find_queues(directory, {first.queue_id for first in firsts})
+    by_place = {first.place: queues.get(first.queue_id) for first in firsts}
+    return [[describe(leg, by_place.get(leg[0].place), search.query) for leg in legs] for legs in messages]
 
 
 def describe_logs(pieces: List[Piece]) -> Json:
@@ -140,7 +136,7 @@ def trace(settings: Dict[str, str], logs: List[str], journal: Optional[List[str]
         search = Search(log, query)
         found = search.run()
     messages, size = [], 0
-    for message in describe_all(found[: query.limit], query, settings["queue_directory"]):
+    for message in describe_all(found[: query.limit], search, settings["queue_directory"]):
         size += len(json.dumps(message))
         if size <= MOST_BYTES:
             messages.append(message)

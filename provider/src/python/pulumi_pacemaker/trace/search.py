@@ -3,7 +3,7 @@
 import collections
 import itertools
 import math
-from typing import Dict, Iterator, List, NamedTuple, Optional, Sequence, Set, Tuple
+from typing import Dict, Generator, Iterator, List, NamedTuple, Optional, Sequence, Set, Tuple
 
 from pulumi_pacemaker.trace.entries import Entry
 from pulumi_pacemaker.trace.legs import (
@@ -81,6 +81,8 @@ class Search:
         self.is_out_of_time = False
         # Where the entries of the legs are that have been collected.
         self.seen: Set[Place] = set()
+        # Where the legs begin that have neither ended nor lost their queue id to another message.
+        self.open: Set[Place] = set()
 
     def is_in_period(self, entry: Entry) -> bool:
         return self.query.since <= entry.time <= self.query.until
@@ -88,7 +90,7 @@ class Search:
     def matches(self, leg: Leg) -> bool:
         return any(map(self.is_in_period, leg)) and all(any(map(one.is_met_by, leg)) for one in self.conditions)
 
-    def anchors(self) -> Iterator[Entry]:
+    def anchors(self) -> Generator[Entry, None, None]:
         """The entries that meet the rarest condition, newest first."""
         numbers = list(reversed(range(len(self.log.pieces))))
         # The line with a message's id may be days older than its attempts in the period.
@@ -100,11 +102,10 @@ class Search:
             leading = self.conditions[0] if self.conditions else None
             if not is_by_id and len(self.conditions) > 1:
                 leading = min(self.conditions, key=lambda one: self.count_hits(numbers[:2], one))
-            for number in numbers:
-                for entry in self.log.newest_first(number, leading.texts if leading else ["]: "]):
-                    is_met = leading.is_met_by(entry) if leading else entry.kind not in ("received", "note")
-                    if is_met and (is_by_id or self.is_in_period(entry)) and entry.place not in self.seen:
-                        yield self.with_queue_id(entry)
+            for entry in self.log.newest_first(numbers, leading.texts if leading else ["]: "]):
+                is_met = leading.is_met_by(entry) if leading else entry.kind not in ("received", "note")
+                if is_met and (is_by_id or self.is_in_period(entry)) and entry.place not in self.seen:
+                    yield self.with_queue_id(entry)
         except OutOfTime:
             self.run_out_of_time()
 
@@ -134,6 +135,7 @@ class Search:
             collector.collect()
         except OutOfTime:
             self.run_out_of_time()
+        self.open.update(collector.legs[one.place][0].place for one in anchors if collector.is_open(one))
         return collector.result()
 
     def take(self, legs: List[Leg]) -> List[Leg]:
@@ -193,6 +195,7 @@ class Search:
                 found += new
             messages = group(found)
             size = min(size * 2, MOST_ANCHORS)
+        anchors.close()
         return messages
 
 
