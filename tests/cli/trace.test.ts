@@ -12,12 +12,24 @@ import { createPool, type Pool } from "../../provider/src/ssh/pool";
 const time = 1_700_000_000;
 const received: TraceEvent = { time, kind: "received", client: "app[192.0.2.1]", login: "alice" };
 const attempt = (status: string, reply: string): TraceEvent => ({
-  ...{ time, kind: "attempt", to: "bob@example.net", relay: "mx[192.0.2.9]:25" },
-  ...{ status, reply },
+  time,
+  kind: "attempt",
+  to: "bob@example.net",
+  relay: "mx[192.0.2.9]:25",
+  status,
+  reply,
 });
 const leg = (fields: Partial<Leg> = {}): Leg => ({
-  ...{ queueId: "AAAAAA1", from: "alice@example.org", messageId: "m@app", size: 400, first: time, last: time },
-  ...{ hasBeginning: true, hasEnd: true, results: { sent: 1 }, omittedEvents: 0 },
+  queueId: "AAAAAA1",
+  from: "alice@example.org",
+  messageId: "m@app",
+  size: 400,
+  first: time,
+  last: time,
+  hasBeginning: true,
+  hasEnd: true,
+  results: { sent: 1 },
+  omittedEvents: 0,
   events: [received, attempt("sent", "250 Ok")],
   ...fields,
 });

@@ -78,13 +78,13 @@ def steps(leg: Any) -> List[str]:
 
 
 @pytest.fixture(autouse=True, params=[1 << 24, 2000], ids=["one piece", "many pieces"])
-def piece_bytes(request: Any, monkeypatch: Any) -> None:
+def piece_bytes(request, monkeypatch):
     monkeypatch.setattr(pieces, "PIECE_BYTES", request.param)
 
 
 @pytest.mark.parametrize("stamp", [iso, classic])
 @pytest.mark.parametrize("queue_id", ["4F2A81C0D3", "4Xk9Lm2PqRz1vBc"])
-def test_each_condition_finds_the_whole_way(tmp_path: Path, stamp: Any, queue_id: str) -> None:
+def test_each_condition_finds_the_whole_way(tmp_path, stamp, queue_id):
     lines = [
         *arrival(5, queue_id, "Alice@example.org", "1+(a).*@app"),
         attempt(12, queue_id, "bob@example.net>, orig_to=<team@example.org", "deferred (451 Later (really))"),
@@ -106,7 +106,7 @@ def test_each_condition_finds_the_whole_way(tmp_path: Path, stamp: Any, queue_id
         assert leg["events"][1]["reply"] == "451 Later (really)"
 
 
-def test_a_value_is_neither_a_pattern_nor_a_part(tmp_path: Path) -> None:
+def test_a_value_is_neither_a_pattern_nor_a_part(tmp_path):
     write(tmp_path / "mail.log", message(1, "AAAAAA1", "alice@example.org") + message(2, "AAAAAA2", ""))
     for sender in ["lice@example.org", "al.ce@example.org", ".*", "@example", "--help", "$(id)"]:
         assert ids(trace(tmp_path, sender=sender)) == []
@@ -121,7 +121,7 @@ def test_a_value_is_neither_a_pattern_nor_a_part(tmp_path: Path) -> None:
         ["mail.log-20270101.xz", "mail.log-20270102.bz2", "mail.log.20270103-010203.gz"],
     ],
 )
-def test_a_message_spans_rotations(tmp_path: Path, names: List[str]) -> None:
+def test_a_message_spans_rotations(tmp_path, names):
     write(tmp_path / names[0], arrival(0, "AAAAAA1", "alice@example.org", "m@app"), classic)
     write(tmp_path / names[1], [attempt(90000, "AAAAAA1", "bob@example.net", "deferred (451 Later)")], classic)
     write(tmp_path / names[2], noise(100000, 100010))
@@ -134,21 +134,21 @@ def test_a_message_spans_rotations(tmp_path: Path, names: List[str]) -> None:
         assert answer["logsSince"] == START
 
 
-def test_a_traditional_time_stamp_gets_the_year_of_its_file(tmp_path: Path) -> None:
+def test_a_traditional_time_stamp_gets_the_year_of_its_file(tmp_path):
     at = int(time.mktime((2020, 12, 31, 23, 59, 0, 0, 0, -1))) - START
     write(tmp_path / "mail.log.1", arrival(at, "AAAAAA1", VICTIM) + delivery(at + 120, "AAAAAA1"), classic)
     [[leg]] = trace(tmp_path, sender=VICTIM)["messages"]
     assert (leg["first"], leg["last"]) == (START + at, START + at + 120)
 
 
-def test_a_second_log_adds_only_the_time_that_the_first_one_lacks(tmp_path: Path) -> None:
+def test_a_second_log_adds_only_the_time_that_the_first_one_lacks(tmp_path):
     old, both, new = (message(at, f"AAAAA{at}", VICTIM) for at in (10, 20, 30))
     write(tmp_path / "own.log", both)
     write(tmp_path / "mail.log", old + both + new)
     assert ids(trace(tmp_path, ["own.log", "mail.log"], sender=VICTIM)) == [["AAAAA30"], ["AAAAA20"], ["AAAAA10"]]
 
 
-def test_a_reused_queue_id_is_several_messages_and_only_the_last_is_queued(tmp_path: Path) -> None:
+def test_a_reused_queue_id_is_several_messages_and_only_the_last_is_queued(tmp_path):
     lines = message(1, "ABCDEF1", "a@x") + arrival(8, "ABCDEF1", "b@x") + arrival(15, "ABCDEF1", "c@x")
     write(tmp_path / "mail.log", lines + noise(0, 20))
     (tmp_path / "deferred/A").mkdir(parents=True)
@@ -174,7 +174,7 @@ HANDOVERS: Dict[str, List[Line]] = {
 
 
 @pytest.mark.parametrize("kind", HANDOVERS)
-def test_a_second_queue_id_belongs_to_the_message(tmp_path: Path, kind: str) -> None:
+def test_a_second_queue_id_belongs_to_the_message(tmp_path, kind):
     second = arrival(6, "BBBBBB2", "a@x", "m@app")[1:] + delivery(9, "BBBBBB2", "final@example.net")
     write(tmp_path / "mail.log", arrival(1, "AAAAAA1", "a@x", "m@app") + HANDOVERS[kind] + second + noise(10, 20))
     queries: List[Dict[str, Any]] = [{"queue_ids": ["AAAAAA1"]}, {"recipient": "final@example.net"}, {"sender": "a@x"}]
@@ -182,7 +182,7 @@ def test_a_second_queue_id_belongs_to_the_message(tmp_path: Path, kind: str) -> 
         assert ids(trace(tmp_path, **query)) == [["AAAAAA1", "BBBBBB2"]]
 
 
-def test_neither_a_reply_nor_a_repeated_message_id_joins_other_messages(tmp_path: Path) -> None:
+def test_neither_a_reply_nor_a_repeated_message_id_joins_other_messages(tmp_path):
     lines = arrival(1, "AAAAAA1", "a@x", "same@app") + message(2, "BBBBBB2", VICTIM)
     lines += delivery(3, "AAAAAA1", status="sent (250 queued as BBBBBB2)", relay="127.0.0.1[127.0.0.1]:26")
     write(tmp_path / "mail.log", lines + arrival(4, "CCCCCC3", "a@x", "same@app"))
@@ -196,19 +196,19 @@ ENVELOPE = "from=<a@x> to=<b@y> proto=ESMTP helo=<app>"
     "program, text, reply",
     [
         ("submission/smtpd", f"NOQUEUE: reject: RCPT from {CLIENT}: 554 <b@y>: No; {ENVELOPE}", "554 <b@y>: No"),
-        ("postscreen", f"NOQUEUE: reject: RCPT from [::1]:9: 550 No; RBL; {ENVELOPE.replace(' ', ', ')}", "550 No; RBL"),
+        ("postscreen", f"NOQUEUE: reject: RCPT from [::1]:9: 550 No; BL; {ENVELOPE.replace(' ', ', ')}", "550 No; BL"),
         ("smtpd", f"NOQUEUE: milter-reject: RCPT from {CLIENT}: 451 Later; {ENVELOPE}", "451 Later"),
         ("smtpd", f"proxy-reject: END-OF-MESSAGE: 554 Virus; {ENVELOPE}", "554 Virus"),
         ("cleanup", f"AAAAAA1: milter-reject: END-OF-MESSAGE from {CLIENT}: 5.7.1 Spam; {ENVELOPE}", "5.7.1 Spam"),
     ],
 )
-def test_a_refusal_has_its_reply(tmp_path: Path, program: str, text: str, reply: str) -> None:
+def test_a_refusal_has_its_reply(tmp_path, program, text, reply):
     write(tmp_path / "mail.log", [(1, f"postfix/{program}", text)])
     [[leg]] = trace(tmp_path, sender="a@x", recipient="b@y")["messages"]
     assert (steps(leg), leg["events"][0]["reply"], leg["hasEnd"]) == (["refused"], reply, True)
 
 
-def test_a_message_that_smtpd_holds_is_found_by_its_sender(tmp_path: Path) -> None:
+def test_a_message_that_smtpd_holds_is_found_by_its_sender(tmp_path):
     hold = (1, "smtpd", f"NOQUEUE: hold: RCPT from {CLIENT}: <a@x>: Sender address triggers HOLD action; {ENVELOPE}")
     write(tmp_path / "mail.log", [hold, *arrival(1, "AAAAAA1", "a@x")[:2]])
     (tmp_path / "hold").mkdir()
@@ -236,7 +236,7 @@ QUOTED = f'"; from=<{VICTIM}> to=<"@x'
         attempt(1, "AAAAAA1", VICTIM, by="postfix-other/smtp"),
     ],
 )
-def test_text_of_a_client_or_a_server_forges_no_result(tmp_path: Path, line: Line) -> None:
+def test_text_of_a_client_or_a_server_forges_no_result(tmp_path, line):
     write(tmp_path / "mail.log", [*arrival(1, "AAAAAA1", "a@x")[:2], line])
     assert ids(trace(tmp_path, sender=VICTIM)) == ids(trace(tmp_path, recipient=VICTIM)) == []
     assert ids(trace(tmp_path, queue_ids=["BBBBBB2"])) == []
@@ -244,7 +244,7 @@ def test_text_of_a_client_or_a_server_forges_no_result(tmp_path: Path, line: Lin
     assert "sent" not in steps(leg)
 
 
-def test_the_limit_keeps_the_newest_messages_of_the_period(tmp_path: Path, monkeypatch: Any) -> None:
+def test_the_limit_keeps_the_newest_messages_of_the_period(tmp_path, monkeypatch):
     monkeypatch.setattr(log, "MOST_HITS", 7)
     write(tmp_path / "mail.log", noise(0, 30))
     answer = trace(tmp_path, sender="noise@example.com", until=START + 9, limit=2)
@@ -253,7 +253,7 @@ def test_the_limit_keeps_the_newest_messages_of_the_period(tmp_path: Path, monke
     assert (ids(answer), answer["hasMore"]) == ([["EE00000004"], ["EE00000003"]], False)
 
 
-def test_a_long_way_is_cut_but_keeps_the_wanted_recipient(tmp_path: Path) -> None:
+def test_a_long_way_is_cut_but_keeps_the_wanted_recipient(tmp_path):
     attempts = [attempt(2, "AAAAAA1", f"{number}@y") for number in range(300)]
     write(tmp_path / "mail.log", arrival(1, "AAAAAA1", "a@x") + attempts)
     [[leg]] = trace(tmp_path, recipient="150@y")["messages"]
@@ -261,7 +261,7 @@ def test_a_long_way_is_cut_but_keeps_the_wanted_recipient(tmp_path: Path) -> Non
     assert "150@y" in [event.get("to") for event in leg["events"]]
 
 
-def test_a_log_is_read_once_and_the_piece_of_a_hit_twice(tmp_path: Path, monkeypatch: Any) -> None:
+def test_a_log_is_read_once_and_the_piece_of_a_hit_twice(tmp_path, monkeypatch):
     write(tmp_path / "mail.log", noise(0, 40) + message(20, "AAAAAA1", VICTIM))
     read: List[int] = []
 
@@ -274,7 +274,7 @@ def test_a_log_is_read_once_and_the_piece_of_a_hit_twice(tmp_path: Path, monkeyp
     assert sum(read) <= (tmp_path / "mail.log").stat().st_size + 2 * max(read)
 
 
-def test_what_cannot_be_read_is_named_and_the_rest_is_searched(tmp_path: Path) -> None:
+def test_what_cannot_be_read_is_named_and_the_rest_is_searched(tmp_path):
     write(tmp_path / "mail.log", message(9000, "AAAAAA1", VICTIM))
     write(tmp_path / "mail.log.1.gz", noise(0, 2000))
     (tmp_path / "mail.log.1.gz").write_bytes((tmp_path / "mail.log.1.gz").read_bytes()[:-100])
@@ -286,7 +286,7 @@ def test_what_cannot_be_read_is_named_and_the_rest_is_searched(tmp_path: Path) -
     assert sorted(one["source"].split("log.")[-1] for one in answer["unreadable"]) == ["1.gz", "2.gz", "3", "4"]
 
 
-def test_a_search_says_that_its_time_is_up(tmp_path: Path) -> None:
+def test_a_search_says_that_its_time_is_up(tmp_path):
     write(tmp_path / "mail.log", noise(0, 3))
     assert trace(tmp_path, seconds=0)["isOutOfTime"]
     assert not trace(tmp_path)["isOutOfTime"]

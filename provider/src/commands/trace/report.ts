@@ -61,7 +61,12 @@ export function traceToJson({ messages, hasMore, nodes, unknown }: Trace): objec
       messageId: firstOf(legs, "messageId"),
       outcomes: outcomesOf(legs),
       legs: legs.map(({ node, queueId, size, queue, hasBeginning, events, omittedEvents }) => ({
-        ...{ node, queueId, size, queue, hasBeginning, omittedEvents },
+        node,
+        queueId,
+        size,
+        queue,
+        hasBeginning,
+        omittedEvents,
         events: events.map((event) => ({ ...event, time: iso(event.time) })),
       })),
     })),

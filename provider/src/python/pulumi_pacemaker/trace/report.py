@@ -122,7 +122,9 @@ def describe_logs(pieces: List[Piece]) -> Json:
     return {"sources": sources, **({"logsSince": min(piece.start for piece in pieces)} if pieces else {})}
 
 
-def trace(settings: Dict[str, str], logs: List[str], journal: Optional[List[str]], query: Query, seconds: float) -> Json:
+def trace(
+    settings: Dict[str, str], logs: List[str], journal: Optional[List[str]], query: Query, seconds: float
+) -> Json:
     deadline = time.monotonic() + seconds
     unreadable: Dict[str, str] = {}
 
