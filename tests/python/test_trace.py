@@ -170,6 +170,7 @@ HANDOVERS: Dict[str, List[Line]] = {
     ],
     "a forward": delivery(7, "AAAAAA1", status="sent (forwarded as BBBBBB2)", relay="local", by="local"),
     "a requeue": [(2, "postsuper", "AAAAAA1: requeued"), (6, "pickup", "BBBBBB2: uid=101 from=<a@x> orig_id=AAAAAA1")],
+    "a requeue of all messages": [(6, "pickup", "BBBBBB2: uid=101 from=<a@x> orig_id=AAAAAA1")],
 }
 
 
@@ -179,7 +180,8 @@ def test_a_second_queue_id_belongs_to_the_message(tmp_path, kind):
     write(tmp_path / "mail.log", arrival(1, "AAAAAA1", "a@x", "m@app") + HANDOVERS[kind] + second + noise(10, 20))
     queries: List[Dict[str, Any]] = [{"queue_ids": ["AAAAAA1"]}, {"recipient": "final@example.net"}, {"sender": "a@x"}]
     for query in queries:
-        assert ids(trace(tmp_path, **query)) == [["AAAAAA1", "BBBBBB2"]]
+        [legs] = trace(tmp_path, **query)["messages"]
+        assert [(leg["queueId"], leg["hasEnd"]) for leg in legs] == [("AAAAAA1", True), ("BBBBBB2", True)]
 
 
 def test_neither_a_reply_nor_a_repeated_message_id_joins_other_messages(tmp_path):
@@ -227,6 +229,7 @@ QUOTED = f'"; from=<{VICTIM}> to=<"@x'
         (1, "cleanup", f"AAAAAA1: warning: header Subject: x{FORGED} from {CLIENT}; {ENVELOPE}"),
         (1, "cleanup", f"AAAAAA1: reject: header Subject: x{FORGED}: y from {CLIENT}; {ENVELOPE}: 5.7.1 No"),
         (1, "cleanup", f"AAAAAA1: reject: header Subject: x{FORGED}: y from {CLIENT}; {ENVELOPE}: No x{FORGED}: y"),
+        (1, "cleanup", f"AAAAAA1: reject: header Subject: x{FORGED}: y; {ENVELOPE}: from {CLIENT}; {ENVELOPE}: No"),
         (1, "cleanup", f"AAAAAA1: info: header Subject: x postfix/qmgr[1]: BBBBBB2: from=<{VICTIM}>, size=1"),
         (1, "cleanup", f"AAAAAA1: message-id=x: to=<{VICTIM}>, relay=a, dsn=2.0.0, status=sent (x)"),
         (1, "smtpd", f"NOQUEUE: reject: RCPT from {CLIENT}: 554 No; from=<a@x> to=<{QUOTED}> proto=ESMTP helo=<x>"),

@@ -54,7 +54,7 @@ test("trace shows the way of real messages", async (t) => {
   await t.test("an alias, a refused recipient and a deferred one, in the journal", async () => {
     await send(25, "Alice@example.org", ["team@lab.example", "unknown@localhost", "bob@down.example"]);
     const title = /^From <Alice@example.org>.*: still queued, sent, refused\n {2}node-01, queue id/;
-    await shows(["--to", "team@lab.example"], title, /sent to <root@localhost> \(for <team@lab.example>\)/);
+    await shows(["--to", "team@lab.example"], title, /sent to <root@\S+> \(for <team@lab.example>\)/);
     await shows(
       ["--from", "alice@example.org", "--since", "1h"],
       /received from localhost\[127.0.0.1\]/,
@@ -70,7 +70,13 @@ test("trace shows the way of real messages", async (t) => {
     await send(10026, "pipe@example.org");
     await shows(["--from", "pipe@example.org"], /: sent\n/, /via filter/, /picked up/, /via local/, /\n1 message/);
     await shell("node-01", "postsuper -r ALL deferred; postfix reload");
-    await shows(["--to", "team@lab.example"], /still queued/, /requeued/, /picked up .*\(was \w+\)/, /\n1 message/);
+    await shows(
+      ["--to", "team@lab.example"],
+      /: still queued, sent, refused\n/,
+      /requeued/,
+      /picked up .*\(was \w+\)/,
+      /\n1 message/,
+    );
   });
   await t.test("a hold, and the refusals of postscreen and of a milter", async () => {
     await send(25, "held@example.org");
@@ -83,9 +89,14 @@ test("trace shows the way of real messages", async (t) => {
   await t.test("a subject, a HELO name and an address forge no result", async () => {
     const forged = "; from=<victim@example.org> to=<";
     await send(25, "forger@example.org", ["root@localhost"], `bad${forged}x@y> proto=ESMTP helo=<x>: \u001b[2J`);
-    await send(25, "forger@example.org", [`"${forged}"@localhost`]);
+    await send(25, "forger@example.org", [`"; from=<victim> to=<"@localhost`]);
     await shows(["--from", "forger@example.org"], /no thanks/, /refused at RCPT/, /2 messages found/);
-    await shows(["--from", "victim@example.org"], /^No message found/);
+    for (const victim of ["victim@example.org", "victim"]) await shows(["--from", victim], /^No message found/);
+  });
+  await t.test("a message that a drain has delivered", async () => {
+    await shell("node-02", "systemctl stop postfix postfix@-; echo 'Subject: waits' | sendmail root@localhost");
+    assert.equal((await ours(lab, ["queues", "--drain", "node-02"])).code, 0);
+    await shows(["--to", "root@localhost", "--limit", "1"], /: sent\n {2}node-02, queue id .*\n.*picked up/);
   });
   await t.test("a local message on the other node, across a rotation of maillog_file", async () => {
     await shell("node-02", "postconf -e maillog_file=/var/log/postfix.log defer_transports=local");
@@ -102,7 +113,7 @@ test("trace shows the way of real messages", async (t) => {
     t.after(() => shell("node-02", "systemctl start ssh"));
     const { code, stdout, stderr } = await ours(lab, ["trace", "--message-id", "local@test"]);
     assert.equal(code, 1);
-    assert.match(stdout, /^No message found/);
+    assert.match(stdout, /^No message found in the logs that could be read/);
     assert.match(stderr, /The logs of node-02 \(192.0.2.12\) are missing from this answer/);
   });
 });

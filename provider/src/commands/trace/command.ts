@@ -57,7 +57,7 @@ each: its client, its node, and each attempt or refusal. All conditions must hol
       clearInterval(progress),
     );
 
-    out(json ? `${JSON.stringify(traceToJson(trace), undefined, 2)}\n` : formatTrace(trace, Date.now()));
+    out(json ? `${JSON.stringify(traceToJson(trace), undefined, 2)}\n` : formatTrace(trace));
     const gaps = describeGaps(trace);
     for (const gap of gaps) err(`${gap}\n`);
     return gaps.length > 0 ? 1 : 0;

@@ -81,6 +81,9 @@ export function traceToJson({ messages, hasMore, nodes, unknown }: Trace): objec
   };
 }
 
+/** Always with the date, because the lines of one message may be days apart. */
+const formatTime = (seconds: number): string => formatTimestamp(seconds * 1000, Infinity);
+
 const words = (...parts: readonly (string | false | undefined)[]): string => parts.filter(Boolean).join(" ");
 
 function describeEvent(event: TraceEvent): string {
@@ -118,7 +121,7 @@ function describeEvent(event: TraceEvent): string {
   }
 }
 
-function describeMessage(legs: readonly NodeLeg[], now: number): string[] {
+function describeMessage(legs: readonly NodeLeg[]): string[] {
   const [from, messageId] = [firstOf(legs, "from"), firstOf(legs, "messageId")];
   const outcomes = outcomesOf(legs).map((outcome) => outcomeTexts[outcome]);
   const title = words(
@@ -130,26 +133,27 @@ function describeMessage(legs: readonly NodeLeg[], now: number): string[] {
     ...legs.flatMap(({ node, queueId, size, queue, hasBeginning, events, omittedEvents }) => [
       `  ${node}, ${queueId ? `queue id ${queueId}` : "no queue id"}${size === undefined ? "" : `, ${size} bytes`}`,
       ...(hasBeginning ? [] : ["    Its arrival is not in this node's logs."]),
-      ...events.map((event) => `    ${formatTimestamp(event.time * 1000, now)}  ${describeEvent(event)}`),
+      ...events.map((event) => `    ${formatTime(event.time)}  ${describeEvent(event)}`),
       ...(omittedEvents > 0 ? [`    ${omittedEvents} more lines are left out.`] : []),
       ...(queue ? [`    It is in the ${queue} queue now.`] : []),
     ]),
   ];
 }
 
-/** @param now in epoch milliseconds */
-export function formatTrace({ messages, hasMore, nodes }: Trace, now: number): string {
+export function formatTrace(trace: Trace): string {
+  const { messages, hasMore, nodes } = trace;
+  const where = describeGaps(trace).length > 0 ? " in the logs that could be read" : "";
   const count = messages.length === 1 ? "1 message" : `${messages.length} messages`;
   const more = messages.length < maxLimit ? "raise --limit, or narrow the search" : "narrow the search";
   const summary = hasMore
     ? `More messages match than the newest ${count} shown: ${more}, for example with --until.`
-    : `${messages.length > 0 ? count : "No message"} found.`;
+    : `${messages.length > 0 ? count : "No message"} found${where}.`;
   const searched = [...nodes].map(([node, { sources, logsSince }]) =>
     logsSince === undefined
       ? `${node} has no log lines of mail.`
-      : `The logs of ${node} begin at ${formatTimestamp(logsSince * 1000, now)} (${describeSources(sources)}).`,
+      : `The logs of ${node} begin at ${formatTime(logsSince)} (${describeSources(sources)}).`,
   );
-  const lines = [...messages.flatMap((legs) => [...describeMessage(legs, now), ""]), summary, ...searched];
+  const lines = [...messages.flatMap((legs) => [...describeMessage(legs), ""]), summary, ...searched];
   return lines.map((line) => `${printableName(line)}\n`).join("");
 }
 

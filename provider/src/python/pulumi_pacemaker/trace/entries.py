@@ -102,11 +102,12 @@ def split_envelope(text: str) -> Tuple[str, Dict[str, str]]:
     """Returns the text without the sender, the recipient and the HELO name, and those fields.
 
     A header or a reply before them can imitate them, so the last ones count. An imitation inside one of the addresses
-    has an odd number of quotes, and does not match. One that a rule's text repeats from a header is there twice.
+    has an odd number of quotes, and does not match. If the last ones are there twice, a rule's text may have repeated a
+    header, and none count.
     """
     matches = (ENVELOPE.match(text, semicolon.start()) for semicolon in re.finditer(";", text))
     candidates = [one for one in matches if one]
-    if not candidates:
+    if not candidates or text.count(candidates[-1].group()) > 1:
         return text, {}
-    last = ([one for one in candidates if text.count(one.group()) == 1] or candidates)[-1]
+    last = candidates[-1]
     return text[: last.start()] + text[last.end() :], given(last.groupdict())

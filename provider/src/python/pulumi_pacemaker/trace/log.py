@@ -101,8 +101,18 @@ class Collector:
 
     def read(self, number: int, anchors: Iterable[Entry]) -> None:
         ids = {anchor.queue_id for anchor in anchors} - {""}
-        if ids:
-            self.add(entry for entry in self.log.entries(number, ids) if entry.queue_id in ids)
+        entries = list(self.log.entries(number, ids)) if ids else []
+        self.add(entry for entry in entries if entry.queue_id in ids)
+        for entry in entries:
+            if entry.program == "pickup" and entry.fields.get("formerId") in ids:
+                self.add_requeue(entry)
+
+    def add_requeue(self, pickup: Entry) -> None:
+        """The command "postsuper -r ALL" logs no queue ids, so only the pickup shows that the former leg has ended."""
+        queue_id, place = pickup.fields["formerId"], (pickup.place[0], pickup.place[1] - 0.5)
+        before = [one for one in self.known[queue_id] if one < place]
+        if before and not has_ended(self.legs[max(before)]):
+            self.add([pickup._replace(place=place, queue_id=queue_id, kind="requeued", fields={})])
 
     def is_open(self, anchor: Entry) -> bool:
         leg = self.legs[anchor.place]
