@@ -33,7 +33,7 @@ const pythonRoot = "provider/src/python";
 const layers = [
   ["base"],
   ["postfix", "pacemaker", "network"],
-  ["trial", "intake", "delivery", "decision"],
+  ["trial", "intake", "delivery", "decision", "trace"],
   ["tasks", "nexthop"],
   ["check"],
   ["daemon"],

@@ -13,6 +13,7 @@ import { previewCommand } from "./preview/command";
 import { queuesCommand } from "./queues";
 import { addSshConfigPlaceholder } from "./sshConfig/option";
 import { statusCommand } from "./status/command";
+import { traceCommand } from "./trace/command";
 import { UsageError } from "./usage";
 import { type Pool, createPool } from "../ssh/pool";
 import { Deployment } from "../lifecycle/deployment";
@@ -26,6 +27,7 @@ const commands: Readonly<Record<string, Command>> = {
   lint: lintCommand,
   adopt: adoptCommand,
   queues: queuesCommand,
+  trace: traceCommand,
   drill: drillCommand,
   "host-keys": hostKeysCommand,
 };

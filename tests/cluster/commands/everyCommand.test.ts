@@ -93,6 +93,11 @@ test("each command works in the folder of a project", async (t) => {
     assert.match(await run("queues"), new RegExp(`^${passive} +stopped +0 +0 +0 +1 `, "m"));
     assert.equal(await run("queues", "--drain", passive), `${passive}: 1 delivered, 0 left.\n`);
   });
+  await command("trace", async () => {
+    const passive = lab.nodes.find(({ name }) => name !== node)!.name;
+    const drained = new RegExp(`: sent\\n  ${passive}, queue id .*\\n.*picked up from the local user 0`);
+    assert.match(await run("trace", "--to", "root@localhost"), drained);
+  });
   await command("drill", async () => {
     const { from, to } = JSON.parse(await run("drill", "--json"));
     assert.equal(from, node);
