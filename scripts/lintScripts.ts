@@ -33,7 +33,7 @@ const pythonRoot = "provider/src/python";
 const layers = [
   ["base"],
   ["postfix", "pacemaker", "network"],
-  ["intake", "delivery", "decision"],
+  ["intake", "delivery", "decision", "trace"],
   ["tasks", "nexthop"],
   ["check", "trial"],
   ["daemon"],
