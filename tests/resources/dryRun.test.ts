@@ -12,7 +12,8 @@ import { sessionFor } from "../support/deployment";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 import { maxDeclaredNodeLosses } from "../../provider/src/preview/stoppedResources";
-import { parsePulumiPreview, typeNameFromToken } from "../../provider/src/commands/preview/steps";
+import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
+import { typeNameFromToken } from "../../provider/src/commands/typeTokens";
 import { resourcesOf } from "../cluster/life/golden";
 
 const stderr = captureStderr();

@@ -5,6 +5,7 @@ import type { Operation } from "../../preview/operation";
 import { parseChangedInputs, hasSecretInputs, markChangedSecrets, secretPlaceholder } from "../../preview/secrets";
 import { withMonitorsInOperations } from "../../lifecycle/storedMonitors";
 import { resourceTypes } from "../../resources/registry";
+import { typeNameFromToken } from "../typeTokens";
 import type { ResourceType } from "../../lifecycle/resourceType";
 
 const propertiesSchema = z.record(z.string(), z.unknown()).default({});
@@ -188,18 +189,6 @@ function stackOf(urn: string): string {
  * Matches this package's type tokens: those of the TypeScript dynamic providers, and those of the plugin for other
  * languages.
  */
-const typeTokenPattern = /^(?:pulumi-nodejs:dynamic\/pacemaker|pacemaker:index):(\w+)$/;
-
-/**
- * Returns the name of the resource type for a type token. Returns undefined for other packages, and for the
- * components, which have no object in the cluster.
- */
-export function typeNameFromToken(type: string): string | undefined {
-  const [, name] = typeTokenPattern.exec(type) ?? [];
-  if (name === undefined || name === "SmtpStack" || name === "MailRelay") return undefined;
-  return `${name.charAt(0).toLowerCase()}${name.slice(1)}`;
-}
-
 /** Converts what the plugin has stored to the form that the handlers take. */
 function toHandlerState(state: ResourceState | undefined): ResourceState | undefined {
   return (
