@@ -8,6 +8,7 @@ import { identityField } from "../../provider/src/cluster/nodes/identity";
 import { findConnection, formatConnectionOptions } from "../../provider/src/commands/connection";
 import { run } from "../../provider/src/commands/run";
 import { createStatusReader } from "../../provider/src/commands/status/command";
+import { StackQueries } from "../../provider/src/commands/stackQueries";
 import { parseClusterResources } from "../../provider/src/commands/stackState";
 import type { Connection } from "../../provider/src/common/connection";
 import { FakeCluster } from "../transaction/fakeCluster";
@@ -223,7 +224,7 @@ test("status --watch compares with the current state of the stack", async (t) =>
   const stack = (...resources: object[]) => ({ "stack export": { deployment: { resources } } });
   const gone = { connection: fake.connection, resourceId: "gone" };
   stubPulumi(t, stack(resource("pacemaker:index:Tag", gone)));
-  const look = createStatusReader(sessionFor(fake.connection, fake.open), {});
+  const look = createStatusReader(sessionFor(fake.connection, fake.open), new StackQueries({}));
   assert.equal((await look()).drift?.length, 1);
   stubPulumi(t, stack());
   shiftClock(11_000);

@@ -37,8 +37,9 @@ test("a missing node is a warning, also for the last node without quorum", async
 });
 
 test("each command describes the last node", async () => {
-  assert.match(await runOnGated(last, "explain"), /^0 All resources run: ip on node-03.* Mail does not need it/);
-  assert.match(await runOnGated(last, "status"), /^0 1 of 3 nodes ready.* helpers running: mail_check, mail_gate/);
+  const mail = `^0 Mail is taken at ${ip} on node-03\\. .* Mail may wait on node-01 and node-02, which are offline`;
+  assert.match(await runOnGated(last, "explain"), RegExp(`${mail}.* ip on node-03.* Mail does not need it`));
+  assert.match(await runOnGated(last, "status"), RegExp(`${mail}.* 1 of 3 nodes ready.* helpers running: mail_check`));
   assert.match(await runOnGated(last, "graph"), /^0 .*<svg.*mail_gate/);
   assert.match(await runOnGated(last, "lint"), /^1 No problems found\. .*node-01 is offline/);
 });

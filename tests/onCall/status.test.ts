@@ -5,12 +5,9 @@ import { buildStatusReport } from "../../provider/src/commands/status/status";
 import { formatStatusReport } from "../../provider/src/commands/status/text";
 import { night, nightOn, suites } from "./situations";
 
-const empty = { active: 0, deferred: 0, hold: 0, incoming: 0, oldestSeconds: 0 };
-
 test("prints the whole status within 80 columns", () => {
   const text = formatStatusReport(
     buildStatusReport(nightOn("bookworm"), {
-      queues: { "node-01": { ...empty, deferred: 3, oldestSeconds: 7300 }, "node-02": empty, "node-03": undefined },
       drift: [
         {
           name: "mail_ip",
@@ -55,8 +52,6 @@ Differs from the stack
   - mail_ip: options differs from the declared value (a secret)
   - gone is not in the cluster
   - mail_service: changes are still pending on node-03: run "pulumi up"
-
-Mail queues: node-01 3 (oldest 2 h), node-02 empty, node-03 unknown
 
 For the cause and the fix: npx pulumi-pacemaker explain
 `;
@@ -243,6 +238,7 @@ test("the package's agents share a line while they are healthy, and otherwise fo
   const textWith = (nodes: string[], state: "runs" | "stopped"): string =>
     formatStatusReport({
       ...report,
+      helpers: state === "runs" ? ["smtp_check", "smtp_grace"] : [],
       failovers: [{ ...report.failovers[0]!, id: "smtp_grace" }],
       resources: [
         { ...report.resources.find(({ id }) => id === "web-clone")!, id: "smtp_check-clone", nodes },

@@ -1,6 +1,7 @@
 /** Defines a CLI command: its options, its help text and the parsing of its arguments. */
 import { parseArgs, type ParseArgsConfig } from "node:util";
 import { addSshConfigPlaceholder, looksLikeFile } from "./sshConfig/option";
+import type { StackQueries } from "./stackQueries";
 import { UsageError } from "./usage";
 import type { Pool } from "../ssh/pool";
 import type { Deployment } from "../lifecycle/deployment";
@@ -17,6 +18,8 @@ export interface Output {
 export interface Cli {
   readonly pool: Pool;
   readonly deployment: Deployment;
+  /** The queries of the stack that were begun before the command was loaded. */
+  readonly stackQueries?: StackQueries | undefined;
 }
 
 type Options = NonNullable<ParseArgsConfig["options"]>;

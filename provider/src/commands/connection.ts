@@ -10,10 +10,11 @@ import type { ClusterRecord } from "../plan/formation/spec";
 import { quoteArgv } from "../common/quote";
 import { readText } from "./files";
 import { typeNameFromToken } from "./preview/steps";
-import { parseConfigObject, runPulumiCli, type StackChoice } from "../pulumi/cli";
+import { parseConfigObject, type StackChoice } from "../pulumi/cli";
 import { buildSshConfigConnection } from "./sshConfig/connection";
 import { sshConfigFile, sshConfigOption } from "./sshConfig/option";
 import { resolveHost, sshArguments } from "./sshConfig/resolve";
+import { StackQueries } from "./stackQueries";
 import { UsageError } from "./usage";
 import type { Cli, OptionValues } from "./command";
 
@@ -67,6 +68,12 @@ export function stackOfConnection({ host, connection, stack, cwd }: ConnectionVa
   return !host && connection === undefined ? { stack, cwd } : undefined;
 }
 
+/** Returns the queries of the stack from which the connection comes, if any. */
+export function stackQueriesOf(cli: Cli, values: ConnectionValues): StackQueries | undefined {
+  const stack = stackOfConnection(values);
+  return stack && (cli.stackQueries ?? new StackQueries(stack));
+}
+
 interface FindOptions {
   /** Whether to read the state even if the stack's configuration has a connection, for the nodes that it no longer lists. */
   readonly withLeavingNodes?: boolean;
@@ -105,7 +112,9 @@ export async function findConnectionWithOrigin(
   const candidate = hosts
     ? { hosts, ...(await readOverrides(values)) }
     : applyOverrides(
-        await (connection !== undefined ? readJson(connection) : readStackConnection(values, options)),
+        await (connection !== undefined
+          ? readJson(connection)
+          : readStackConnection(stackQueriesOf(cli, values)!, options)),
         await readOverrides(values),
       );
   return { connection: parseConnection(candidate) };
@@ -192,12 +201,12 @@ function parseJson(text: string, source: string): unknown {
 export class UndeployedStackError extends UsageError {}
 
 /** Reads the connection from the stack's `pacemaker:connection` setting, or else from the resources in its state. */
-async function readStackConnection(values: ConnectionValues, { withLeavingNodes }: FindOptions): Promise<unknown> {
-  const configured = await runPulumiCli(values, ["config", "get", "pacemaker:connection", "--json"]);
+async function readStackConnection(queries: StackQueries, { withLeavingNodes }: FindOptions): Promise<unknown> {
+  const configured = await queries.readConnectionSetting();
   const inConfig = configured.problem === undefined ? parseConfigObject(configured.text) : undefined;
   const hasHosts = inConfig !== undefined && !isOnlyLogin(inConfig);
   if (hasHosts && hasAllHostKeys(inConfig) && !withLeavingNodes) return inConfig;
-  const exported = await runPulumiCli(values, ["stack", "export", "--show-secrets"]);
+  const exported = await queries.exportState();
   const resources = exported.problem === undefined ? parseOwnResources(exported.text) : [];
   const inState = hasHosts ? undefined : findConnectionInState(resources);
   const connection = hasHosts ? inConfig : inState && applyOverrides(inState, inConfig ?? {});

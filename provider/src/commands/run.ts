@@ -1,40 +1,31 @@
 /** Dispatches a command line to its command, prints the help, and turns errors into exit codes. */
+/* eslint-disable @typescript-eslint/no-require-imports -- Loading all commands takes longer than running most of them. */
 import { parseArgs } from "node:util";
-import { adoptCommand } from "./adopt";
-import { parseCommandArguments, type Command, type Output } from "./command";
-import { connectionHelp } from "./connection";
-import { drillCommand } from "./drill/command";
-import { explainCommand } from "./explain/command";
-import { reportFailure } from "./failure";
-import { graphCommand } from "./graph/command";
-import { hostKeysCommand } from "./hostKeys";
-import { lintCommand } from "./lintCommand";
-import { previewCommand } from "./preview/command";
-import { queuesCommand } from "./queues";
+import { parseCommandArguments, type Cli, type Command, type Output } from "./command";
 import { addSshConfigPlaceholder } from "./sshConfig/option";
-import { statusCommand } from "./status/command";
+import { beginStackQueries } from "./stackQueries";
 import { UsageError } from "./usage";
-import { type Pool, createPool } from "../ssh/pool";
-import { Deployment } from "../lifecycle/deployment";
-import { resourceTypes } from "../resources/registry";
+import type { Pool } from "../ssh/pool";
 
-const commands: Readonly<Record<string, Command>> = {
-  status: statusCommand,
-  explain: explainCommand,
-  graph: graphCommand,
-  preview: previewCommand,
-  lint: lintCommand,
-  adopt: adoptCommand,
-  queues: queuesCommand,
-  drill: drillCommand,
-  "host-keys": hostKeysCommand,
+/** Each function loads a command. */
+const commands: Readonly<Record<string, () => Command>> = {
+  status: () => (require("./status/command") as typeof import("./status/command")).statusCommand,
+  explain: () => (require("./explain/command") as typeof import("./explain/command")).explainCommand,
+  graph: () => (require("./graph/command") as typeof import("./graph/command")).graphCommand,
+  preview: () => (require("./preview/command") as typeof import("./preview/command")).previewCommand,
+  lint: () => (require("./lintCommand") as typeof import("./lintCommand")).lintCommand,
+  adopt: () => (require("./adopt") as typeof import("./adopt")).adoptCommand,
+  queues: () => (require("./queues") as typeof import("./queues")).queuesCommand,
+  drill: () => (require("./drill/command") as typeof import("./drill/command")).drillCommand,
+  "host-keys": () => (require("./hostKeys") as typeof import("./hostKeys")).hostKeysCommand,
 };
 
-const findCommand = (name: string): Command | undefined => (Object.hasOwn(commands, name) ? commands[name] : undefined);
+/** The commands that read the stack's state. The Pulumi CLI exports it while they are loaded. */
+const stateReaders: readonly string[] = ["status", "explain"];
 
-const helpFooter = `CONNECTION:
-${connectionHelp}
-Exit code:
+const isCommand = (name: string): boolean => Object.hasOwn(commands, name);
+
+const exitCodeHelp = `Exit code:
   0  every host answered and, after --drain, no mail is left
   1  a host did not answer (the results of the others are still printed), mail is left
      after --drain, a resource that explain was asked about is not running, a previewed
@@ -47,12 +38,25 @@ Exit code:
 
 /** Returns the help text for the given commands. */
 function formatHelp(names: readonly string[]): string {
-  const usages = names.map((name) => `pulumi-pacemaker ${name} ${commands[name]!.usage}`);
-  return [`Usage: ${usages.join("\n       ")}\n`, ...names.map((name) => commands[name]!.help), helpFooter].join("\n");
+  const { connectionHelp } = require("./connection") as typeof import("./connection");
+  const usages = names.map((name) => `pulumi-pacemaker ${name} ${commands[name]!().usage}`);
+  return [
+    `Usage: ${usages.join("\n       ")}\n`,
+    ...names.map((name) => commands[name]!().help),
+    `CONNECTION:\n${connectionHelp}\n${exitCodeHelp}`,
+  ].join("\n");
+}
+
+function createCli(given: Pool | undefined): Cli {
+  const { createPool } = require("../ssh/pool") as typeof import("../ssh/pool");
+  const { Deployment } = require("../lifecycle/deployment") as typeof import("../lifecycle/deployment");
+  const { resourceTypes } = require("../resources/registry") as typeof import("../resources/registry");
+  const pool = given ?? createPool();
+  return { pool, deployment: new Deployment({ transport: pool, resourceTypes }) };
 }
 
 /** Runs a command line and returns its exit code. */
-export async function run(argv: readonly string[], output: Output, pool: Pool = createPool()): Promise<number> {
+export async function run(argv: readonly string[], output: Output, pool?: Pool): Promise<number> {
   let hasPrinted = false;
   const out = (text: string): void => {
     hasPrinted = true;
@@ -63,21 +67,21 @@ export async function run(argv: readonly string[], output: Output, pool: Pool = 
     const isHelp = argv.some((argument) => argument === "--help" || argument === "-h");
     if (isHelp || name === "help") {
       const topic = name === "help" ? rest[0] : name;
-      output.out(formatHelp(topic !== undefined && findCommand(topic) ? [topic] : commandNames));
+      output.out(formatHelp(topic !== undefined && isCommand(topic) ? [topic] : commandNames));
       return 0;
     }
     if (name === undefined) {
       parseCommandArguments(
         addSshConfigPlaceholder(argv, () => true),
-        allOptions,
+        allOptions(),
       );
       throw new UsageError(`a command is missing: ${joinWithOr(commandNames)}`);
     }
-    const command = findCommand(name);
-    if (!command) throw new UsageError(`unknown command "${name}"`);
-    const deployment = new Deployment({ transport: pool, resourceTypes });
-    return await command.run(name, rest, { ...output, out }, { pool, deployment });
+    if (!isCommand(name)) throw new UsageError(`unknown command "${name}"`);
+    const stackQueries = stateReaders.includes(name) ? beginStackQueries(rest) : undefined;
+    return await commands[name]!().run(name, rest, { ...output, out }, { ...createCli(pool), stackQueries });
   } catch (error) {
+    const { reportFailure } = require("./failure") as typeof import("./failure");
     // The flags are looked up as words, because the command line may be what is invalid.
     const json = argv.includes("--json") && !hasPrinted;
     return reportFailure(error, { json, check: argv.includes("--check") && argv.includes("explain") }, output);
@@ -86,14 +90,16 @@ export async function run(argv: readonly string[], output: Output, pool: Pool = 
 
 const commandNames = Object.keys(commands);
 
-const allOptions = Object.assign({}, ...Object.values(commands).map(({ options }) => options)) as Command["options"];
+/** Loads every command. */
+const allOptions = (): Command["options"] =>
+  Object.assign({}, ...Object.values(commands).map((load) => load().options)) as Command["options"];
 
 const joinWithOr = (names: readonly string[]): string => `${names.slice(0, -1).join(", ")} or ${names.at(-1)}`;
 
 /** Returns the name of the command on a command line, or undefined if it names no known command. */
 export function commandName(argv: readonly string[]): string | undefined {
   const [name] = moveCommandFirst(argv);
-  return name !== undefined && findCommand(name) ? name : undefined;
+  return name !== undefined && isCommand(name) ? name : undefined;
 }
 
 /**
@@ -101,8 +107,9 @@ export function commandName(argv: readonly string[]): string | undefined {
  * there is no name.
  */
 function moveCommandFirst(argv: readonly string[]): readonly string[] {
-  const args = addSshConfigPlaceholder(argv, (argument) => !findCommand(argument));
-  const { tokens } = parseArgs({ args, allowPositionals: true, strict: false, tokens: true, options: allOptions });
+  if (argv[0] !== undefined && isCommand(argv[0])) return argv;
+  const args = addSshConfigPlaceholder(argv, (argument) => !isCommand(argument));
+  const { tokens } = parseArgs({ args, allowPositionals: true, strict: false, tokens: true, options: allOptions() });
   const first = tokens.find((token) => token.kind === "positional");
   if (!first) return [];
   return [first.value, ...args.slice(0, first.index), ...argv.slice(first.index + 1)];

@@ -4,6 +4,7 @@ import { guessSameness } from "../session/sameCluster";
 import type { StackResource } from "./status/drift";
 import { withMonitorsInOperations } from "../lifecycle/storedMonitors";
 import { containsExportedSecret, revealExportedSecrets } from "./connection";
+import { StackQueries } from "./stackQueries";
 import { typeNameFromToken, resourceStateSchema, type ResourceState } from "./preview/steps";
 import { runPulumiCli, type StackChoice } from "../pulumi/cli";
 import type { ClusterSession } from "../session/clusterSession";
@@ -15,15 +16,20 @@ const stackExportSchema = z.object({
   deployment: z.object({ resources: z.array(resourceStateSchema).default([]) }).nullish(),
 });
 
-/**
- * Returns this package's resources in the stack that belong to the connection's cluster, or the reason why the export
- * failed.
- */
-export async function exportClusterResources(
-  choice: StackChoice,
-  session: ClusterSession,
-): Promise<{ readonly found: StackResource[]; readonly problem?: string }> {
-  const { text, problem } = await runPulumiCli(choice, ["stack", "export", "--show-secrets"]);
+/** This package's resources in a stack that belong to one cluster, or the reason why the export failed. */
+export interface ClusterResources {
+  readonly found: StackResource[];
+  readonly problem?: string;
+}
+
+/** Exports the state anew, and returns the resources of the session's cluster. */
+export function exportClusterResources(choice: StackChoice, session: ClusterSession): Promise<ClusterResources> {
+  return readClusterResources(new StackQueries(choice), session);
+}
+
+/** Like `exportClusterResources`, but uses the state that the queries have already read. */
+export async function readClusterResources(queries: StackQueries, session: ClusterSession): Promise<ClusterResources> {
+  const { text, problem } = await queries.exportState();
   return problem === undefined ? { found: await parseClusterResources(text, session) } : { found: [], problem };
 }
 

@@ -59,8 +59,11 @@ test("each command works in the folder of a project", async (t) => {
     assert.match(printed, new RegExp(`smtp-stack.*${node}`));
     assert.ok(printed.includes(lab.floatingAddress), printed);
   });
+  const allWell =
+    `Mail is taken at ${lab.floatingAddress} on ${node}.\nMail leaves.\n` +
+    `Mail queues: node-01 empty, node-02 empty, node-03 empty\n\nAll is well: smtp-stack on ${node}.\n`;
   await command("explain", async () => {
-    assert.equal(await run("explain"), `All is well: smtp-stack on ${node}.\n`);
+    assert.equal(await run("explain"), allWell);
   });
   await t.test("explain and status ask another node if the disks of the first one are full", async (t) => {
     const first = lab.nodes[0]!.name;
@@ -69,7 +72,7 @@ test("each command works in the folder of a project", async (t) => {
     await onNode(lab, first, "/bin/sh", "-ec", fill);
     t.after(() => onNode(lab, first, "/bin/sh", "-ec", `umount --lazy ${folders}`));
     await assert.rejects(onNode(lab, first, "crm_simulate", "--live-check", "--run"));
-    assert.equal(await run("explain"), `All is well: smtp-stack on ${node}.\n`);
+    assert.equal(await run("explain"), allWell);
     assert.match(await run("explain", "--check"), /^PACEMAKER OK - .* with a standby/);
     assert.match(await run("status"), new RegExp(`smtp-stack.*${node}`));
   });

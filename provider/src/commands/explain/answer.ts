@@ -42,6 +42,8 @@ import { diagnoseFencing } from "../../diagnosis/fencing";
 import { isUndecided, withSafeAdvice } from "../../diagnosis/safeAdvice";
 import { clearHistoryRemedy } from "../../diagnosis/causes/clearHistory";
 import { diagnoseGatedSide } from "../../diagnosis/gate";
+import { mailFlowToJson, noDeliveryFacts, summarizeMail, type MailFlow } from "../../diagnosis/mailFlow";
+import { findWellHelpers } from "../../diagnosis/wellHelpers";
 
 /** The state of one resource, and the causes of that state. */
 export interface Answer<Cause = Diagnostic> {
@@ -68,7 +70,11 @@ export interface Answer<Cause = Diagnostic> {
 
 /** The result of `explain`. By default the type describes the output of `explain --json`. */
 export interface Answers<Cause = DiagnosticJson> {
+  /** Whether each Postfix resource takes mail, and whether that leaves. */
+  readonly mail: readonly MailFlow<Cause>[];
   readonly answers: readonly Answer<Cause>[];
+  /** The ids of the package's own agents that are well. */
+  readonly helpers: readonly string[];
   /** Findings that are worth knowing even if every resource runs. */
   readonly remarks: readonly Cause[];
   /** The results of the intake test at the address of each running Postfix stack. */
@@ -86,6 +92,7 @@ export interface Explanation extends Answers<Diagnostic> {
 function answersToJson(result: Answers<Diagnostic>): Answers {
   return {
     ...result,
+    mail: result.mail.map(mailFlowToJson),
     answers: result.answers.map((answer) => ({
       ...answer,
       causes: answer.causes.map(diagnosticToJson),
@@ -141,6 +148,7 @@ export function explainResources(
   unmanaged: readonly UnmanagedService[] = [],
   nodeRemarks: readonly Diagnostic[] = [],
   standbys: readonly SmtpProbe[] = [],
+  delivery = noDeliveryFacts(),
 ): Explanation {
   const answers = idsToAnswer(inspection, requested).map((id) => explainResource(inspection, id, requested.length > 0));
   const primitives = requestedPrimitives(inspection, requested);
@@ -171,11 +179,12 @@ export function explainResources(
       : [...idleNodeRemarks(inspection), ...orphanRemarks(inspection), ...leftoverBanRemarks(inspection, answers)]),
     ...pastFailureRemarks(inspection, running),
   ];
+  const advised = uniqueDiagnostics(withSafeAdvice(inspection, remarks), findingKey);
   const result = {
+    mail: summarizeMail(inspection, smtp, delivery, advised),
     answers: tested,
-    remarks: uniqueDiagnostics(withSafeAdvice(inspection, remarks), findingKey).filter(
-      (remark) => !causeKeys.has(findingKey(remark)),
-    ),
+    helpers: findWellHelpers(inspection, advised).filter((id) => primitives.has(id)),
+    remarks: advised.filter((remark) => !causeKeys.has(findingKey(remark))),
     smtp,
     standbys,
     healthChecks,

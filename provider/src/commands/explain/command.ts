@@ -18,24 +18,24 @@ import { formatCheckResult, judge, type CheckSubject } from "./check";
 import { findWeaknesses } from "./redundancy";
 import { formatExplanation } from "./text";
 import { defineCommand, type Output } from "../command";
-import { connectionOptions, stackOfConnection, withConnection } from "../connection";
-import type { StackChoice } from "../../pulumi/cli";
-import { exportClusterResources } from "../stackState";
+import { connectionOptions, stackQueriesOf, withConnection } from "../connection";
+import type { StackQueries } from "../stackQueries";
+import { readClusterResources } from "../stackState";
 import { detectDrift, findMissingFiles } from "../status/drift";
 import { UsageError } from "../usage";
 import { diagnoseOutdatedNodes, readFileRevisions, type MissingFiles } from "../../diagnosis/outdatedNodes";
 import { compareWithActiveNodes, diagnoseDifferingNodes } from "../../diagnosis/differingNodes";
 import type { DeclaredDifferences } from "../../postfix/sync";
-import { collectDeclaredDifferences, readDeclaredDifferences } from "../perNode";
+import { collectDeclaredDifferences } from "../perNode";
 import { findRefusedUnits } from "../../diagnosis/refusedUnits";
 import { findServedTargets, servesWithoutQuorum } from "../../diagnosis/gate";
 
 export const explainCommand = defineCommand({
   usage: "[RESOURCE...] [--check] [--connect] [--json] [CONNECTION]",
-  help: `explain shows why a resource is not running: the cause, related observations, and the
-commands that fix it. For a running resource, it shows why it is on its node. It also
-tests on the nodes the network of each floating address, whether each Postfix stack takes
-mail, and whether that mail leaves.
+  help: `explain tests on the nodes whether each Postfix stack takes mail, whether that mail
+leaves, and the network of each floating address. It then shows why a resource is not
+running: the cause, related observations, and the commands that fix it. For a running
+resource, it shows why it is on its node.
 
   RESOURCE             the id of a resource, group, clone, fencing device or tag
                        (default: all resources)
@@ -61,7 +61,7 @@ mail, and whether that mail leaves.
         ids,
         connect: values.connect === true,
         json: values.json === true,
-        stack: stackOfConnection(values),
+        stack: stackQueriesOf(cli, values),
       };
       return (values.check ? check : explain)(cli.deployment.session(connection), options, output);
     }),
@@ -71,7 +71,7 @@ interface ExplainOptions {
   readonly ids: readonly string[];
   readonly connect: boolean;
   readonly json: boolean;
-  readonly stack: StackChoice | undefined;
+  readonly stack: StackQueries | undefined;
 }
 
 /** Prints the explanation for the given resources, or for all. Returns exit code 1 if any of them is not running. */
@@ -128,8 +128,8 @@ interface StackComparison extends Pick<CheckSubject, "missing" | "unread"> {
   readonly declared?: DeclaredDifferences;
 }
 
-async function compareWithStack(session: ClusterSession, stack: StackChoice): Promise<StackComparison> {
-  const { found, problem } = await exportClusterResources(stack, session);
+async function compareWithStack(session: ClusterSession, stack: StackQueries): Promise<StackComparison> {
+  const { found, problem } = await readClusterResources(stack, session);
   if (problem !== undefined) return { missing: [], unread: [`the stack's state could not be read: ${problem}`] };
   const { deployment } = session;
   const [drift, missingFiles] = await Promise.all([
@@ -156,7 +156,8 @@ async function collectExplanation(
     ({ service, addressId }) => requested.has(service) || requested.has(addressId),
   );
   const readDeclared = async (): Promise<DeclaredDifferences> =>
-    (await comparison)?.declared ?? readDeclaredDifferences(stack, session);
+    (await comparison)?.declared ??
+    collectDeclaredDifferences(stack ? (await readClusterResources(stack, session)).found : []);
   const probing = probeSmtp(session, inspection, targets);
   const counting = readServiceQueues(session, inspection, (id) => requested.has(id));
   const [
@@ -195,21 +196,26 @@ async function collectExplanation(
   const missingFiles = compared?.missingFiles?.filter(([, resource]) => !diverged.includes(resource));
   const outdated = diagnoseOutdatedNodes(inspection.cib, requested, revisions, missingFiles);
   const outdatedNodes = outdated.map(({ subject }) => subject);
-  const nodeRemarks = [
-    ...membership,
-    ...diagnoseNetwork(inspection, network),
-    ...unconnected.map(diagnoseFailedConnection),
+  const deliveryFindings = [
     ...diagnoseDeliveries(inspection, queues, deliveries),
     ...hops.flatMap((trials) =>
       diagnoseNextHops(withPublishedTrials(inspection.cib, inspection.evidence.placement, trials)),
     ),
+  ];
+  const spoolFindings = diagnoseSpools(inspection.cib, queues);
+  const nodeRemarks = [
+    ...membership,
+    ...diagnoseNetwork(inspection, network),
+    ...unconnected.map(diagnoseFailedConnection),
+    ...deliveryFindings,
     ...refusedUnits,
     ...outdated,
     ...differing.flatMap((one) => diagnoseDifferingNodes(session, one, outdatedNodes)),
     ...diagnoseReplicas(replication),
-    ...diagnoseSpools(inspection.cib, queues),
+    ...spoolFindings,
   ];
-  const explanation = explainResources(inspection, ids, smtp, unmanaged, nodeRemarks, standbys);
+  const delivery = { queues, findings: [...deliveryFindings, ...spoolFindings] };
+  const explanation = explainResources(inspection, ids, smtp, unmanaged, nodeRemarks, standbys, delivery);
   if (ids.length > 0 && explanation.answers.length === 0)
     throw new UsageError(`${ids.join(", ")} does not contain any resources: there is nothing to explain`);
   return explanation;

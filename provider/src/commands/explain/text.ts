@@ -2,28 +2,40 @@
 import { joinWithAnd } from "../../diagnosis/causes/evidence";
 import type { Answer, Explanation } from "./answer";
 import { diagnosticKey, uniqueDiagnostics, type Diagnostic } from "../../diagnosis/diagnostic";
+import { formatHelpers, isAmongHelpers } from "../format/helpers";
+import { formatMail, withoutMailFindings } from "../format/mail";
 import { wrapDiagnostic, wrapText } from "../format/wrap";
 
 /**
- * Formats the result of `explain`: first the resources that are not running, with their causes and commands, then the
- * running resources, then the remarks.
+ * Formats the result of `explain`: first the mail, then the resources that are not running, with their causes and
+ * commands, then the running resources, then the remarks.
  *
  * @param isRequested Whether the user named resources. If so, each running resource explains why it is not on other
  *   nodes.
  */
 export function formatExplanation(
-  { answers, remarks }: Pick<Explanation, "answers" | "remarks">,
+  explanation: Pick<Explanation, "answers" | "remarks"> & Partial<Pick<Explanation, "mail" | "helpers">>,
   isRequested: boolean,
 ): string {
+  const { answers, remarks, mail = [], helpers = [] } = explanation;
+  const notes = withoutMailFindings(remarks, mail);
   const notRunning = answers.filter(({ state }) => state !== "runs");
   const running = answers.filter(({ state }) => state === "runs");
-  const locations = running.map(({ id, nodes }) => `${id} on ${joinWithAnd(nodes)}`);
-  const summary =
-    notRunning.length > 0 ? "All other resources run" : remarks.length > 0 ? "All resources run" : "All is well";
+  const locations = running
+    .filter(({ id }) => !isAmongHelpers(helpers, id))
+    .map(({ id, nodes }) => `${id} on ${joinWithAnd(nodes)}`);
+  const isWell = remarks.length === 0 && mail.every(({ mayWaitOn }) => mayWaitOn.length === 0);
+  const summary = notRunning.length > 0 ? "All other resources run" : isWell ? "All is well" : "All resources run";
+  const overview = [
+    ...(locations.length > 0 ? wrapText(`${summary}: ${locations.join("; ")}.`, "", "  ") : []),
+    ...formatHelpers(helpers, "Helpers running: "),
+  ];
   const common = groupSharedCauses(notRunning);
   const commonKeys = new Set(common.flatMap(({ causes }) => causes.map(diagnosticKey)));
   const isCommon = (cause: Diagnostic): boolean => commonKeys.has(diagnosticKey(cause));
   return [
+    ...formatMail(mail, (finding) => wrapDiagnostic(finding, "  - ")),
+    ...(mail.length + notRunning.length === 0 ? formatLostNodes(remarks) : []),
     ...common.flatMap(({ ids, causes, areStopped }) => [
       ...wrapText(`${joinWithAnd(ids)} do not run${areStopped ? "" : " as they should"}:`, "", "  "),
       ...causes.flatMap((cause) => wrapDiagnostic(cause, "  - ")),
@@ -35,17 +47,26 @@ export function formatExplanation(
       .flatMap((answer) => [...formatProblem(answer), ""]),
     ...formatUnexplained(notRunning),
     ...(isRequested
-      ? running.flatMap((answer) => [...formatPlacement(answer, notRunning.length + remarks.length === 0), ""])
-      : locations.length > 0
-        ? [...wrapText(`${summary}: ${locations.join("; ")}.`, "", "  "), ""]
+      ? running.flatMap((answer) => [...formatPlacement(answer, notRunning.length === 0 && isWell), ""])
+      : overview.length > 0
+        ? [...overview, ""]
         : notRunning.length > 0
           ? []
           : ["The cluster has no resources.", ""]),
-    ...(remarks.length > 0 ? ["Notes:", ...remarks.flatMap((remark) => wrapDiagnostic(remark, "  - ")), ""] : []),
+    ...(notes.length > 0 ? ["Notes:", ...notes.flatMap((remark) => wrapDiagnostic(remark, "  - ")), ""] : []),
   ]
     .slice(0, -1)
     .map((line) => `${line}\n`)
     .join("");
+}
+
+/** Names the offline nodes, so that the report of a cluster without Postfix does not begin as if all were well. */
+function formatLostNodes(remarks: readonly Diagnostic[]): string[] {
+  const lost = remarks.filter(({ code }) => code === "node-offline" || code === "node-unclean");
+  const nodes = [...new Set(lost.map(({ subject }) => subject))];
+  return nodes.length > 0
+    ? [...wrapText(`${joinWithAnd(nodes)} ${nodes.length > 1 ? "are" : "is"} offline.`, "", "  "), ""]
+    : [];
 }
 
 /** Formats the resources that are not running for no known cause. Usually Pacemaker is about to start them. */

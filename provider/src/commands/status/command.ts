@@ -16,25 +16,28 @@ import { locateSpool } from "../../postfix/spool/locate";
 import { diagnoseDeliveries } from "../../diagnosis/delivery";
 import type { Diagnostic } from "../../diagnosis/diagnostic";
 import { inspectMembership } from "../../diagnosis/membership";
+import { usableNodes } from "../../diagnosis/causes/evidence";
+import type { DeliveryFacts } from "../../diagnosis/mailFlow";
+import { diagnoseNextHops, withPublishedTrials } from "../../diagnosis/nextHops";
 import { diagnoseNetwork } from "../../diagnosis/network";
 import { surveyNetwork } from "../../remotePostfix/network";
 import { diagnoseReplicas } from "../../diagnosis/replicas";
 import { diagnoseSpools } from "../../diagnosis/spool";
 import { detectDrift } from "./drift";
 import { defineCommand, type Output, type Cli } from "../command";
-import { connectionOptions, formatConnectionOptions, stackOfConnection, withConnection } from "../connection";
-import type { StackChoice } from "../../pulumi/cli";
-import { exportClusterResources } from "../stackState";
+import { connectionOptions, formatConnectionOptions, stackQueriesOf, withConnection } from "../connection";
+import { StackQueries } from "../stackQueries";
+import { readClusterResources, type ClusterResources } from "../stackState";
 import { UsageError } from "../usage";
 import type { ClusterSession, SessionOwner } from "../../session/clusterSession";
 import { findServedTargets, servesWithoutQuorum } from "../../diagnosis/gate";
 
 export const statusCommand = defineCommand({
   usage: "[--watch | --json] [CONNECTION]",
-  help: `status shows the nodes, where each resource runs, the addresses, the recent failovers in
-Pacemaker's history, failures, and the Postfix queues. In the folder of a Pulumi
-project, it also shows how the cluster differs from the stack's state. It tests on the
-nodes whether each Postfix stack takes mail.
+  help: `status tests on the nodes whether each Postfix stack takes mail, and whether that mail
+leaves. It then shows the nodes, where each resource runs, the addresses, the recent
+failovers in Pacemaker's history, and failures. In the folder of a Pulumi project, it
+also shows how the cluster differs from the stack's state.
 
   --watch              refresh every 2 s, until Ctrl-C
   --json               print the result as JSON
@@ -50,7 +53,7 @@ nodes whether each Postfix stack takes mail.
           json,
           watch,
           connectionWords: formatConnectionOptions(values),
-          stack: stackOfConnection(values),
+          stack: stackQueriesOf(cli, values),
         },
         output,
       ),
@@ -63,7 +66,7 @@ interface StatusOptions {
   readonly json: boolean;
   readonly connectionWords: string;
   /** The stack whose state is compared with the cluster, if any. */
-  readonly stack?: StackChoice | undefined;
+  readonly stack?: StackQueries | undefined;
 }
 
 /** The pause between two refreshes with `--watch`. */
@@ -98,83 +101,109 @@ async function printStatus(
 /**
  * Returns a function that reads a status report. Each call asks every host for its view, reads the CIB from one node, and
  * reads DRBD's state if a spool is on DRBD. The more expensive parts (drift, mail queues and SMTP probes) are cached between calls.
+ *
+ * @param firstQueries has the state for the first call. Each later call that needs the state exports it anew.
  */
 export function createStatusReader(
   session: ClusterSession,
-  stack: StackChoice | undefined,
+  firstQueries: StackQueries | undefined,
 ): () => Promise<StatusReport> {
-  const exportStack = () => stack && exportClusterResources(stack, session);
-  // Start the first stack export now, so that it runs while the cluster is queried.
-  let firstExport = exportStack();
-  let drift: { epoch: number; at: number; found: StatusReport["drift"] } | undefined;
-  let queues:
-    | { at: number; of: string; byService: Map<string, Queues>; unmanaged: UnmanagedService[]; remarks: Diagnostic[] }
-    | undefined;
-  let probes: { at: number; of: string; found: Promise<SmtpProbe[]>; standbys: Promise<SmtpProbe[]> } | undefined;
+  const readDrift = createDriftReader(session, firstQueries);
+  const smtpCache = createCache<[SmtpProbe[], SmtpProbe[]]>(probeCacheMs);
+  const queueCache = createCache<QueueFacts>(queueCacheMs);
+  const networkCache = createCache<Diagnostic[]>(queueCacheMs);
   return async () => {
     const inspection = await inspectCluster(session);
     const targets = findServedTargets(inspection);
-    const targetsKey = JSON.stringify([targets, inspection.view.isDecided, inspection.view.disagreements]);
-    // The probes are awaited last, so that they run while the state and the queues are read.
-    if (probes?.of !== targetsKey || Date.now() - probes.at > probeCacheMs)
-      probes = {
-        at: Date.now(),
-        of: targetsKey,
-        found: probeSmtp(session, inspection, targets),
-        standbys: probeStandbys(session, inspection, targets),
-      };
-    const { epoch } = inspection.cib.version;
-    const isDriftStale = drift?.epoch !== epoch || (drift.found?.length && Date.now() - drift.at > driftCacheMs);
-    const isComparable = !servesWithoutQuorum(inspection);
-    if (!isComparable) drift = undefined;
-    const declared = isDriftStale && isComparable ? await (firstExport ?? exportStack()) : undefined;
-    firstExport = undefined;
-    if (declared) drift = { epoch, at: Date.now(), found: await findStackDrift(session.deployment, declared) };
-    if (queues?.of !== targetsKey || Date.now() - queues.at > queueCacheMs) {
-      const byService = await readServiceQueues(session, inspection);
-      const [unmanaged, deliveries, network] = await Promise.all([
-        findUnmanagedServices(session, inspection, byService),
-        readDeliveries(session, byService),
-        surveyNetwork(session, inspection),
+    const key = JSON.stringify([targets, inspection.view.isDecided, inspection.view.disagreements]);
+    const counting = queueCache(key, () => readQueueFacts(session, inspection));
+    const [[smtp, standbys], network, drift, { queues, unmanaged, findings }, replication, membership] =
+      await Promise.all([
+        smtpCache(key, () =>
+          Promise.all([probeSmtp(session, inspection, targets), probeStandbys(session, inspection, targets)]),
+        ),
+        networkCache(key, async () => diagnoseNetwork(inspection, await surveyNetwork(session, inspection))),
+        readDrift(inspection),
+        counting,
+        counting.then((found) => readSpoolReplicas(session, inspection, found.queues)),
+        inspectMembership(session, inspection.view),
       ]);
-      const remarks = [
-        ...diagnoseNetwork(inspection, network),
-        ...diagnoseDeliveries(inspection, byService, deliveries),
-      ];
-      queues = { at: Date.now(), of: targetsKey, byService, unmanaged, remarks };
-    }
-    const [first] = queues.byService.values();
+    const [first] = queues.values();
     const spool = first && locateSpool(inspection.cib, first);
-    const [replicasBySpool, membership] = await Promise.all([
-      readSpoolReplicas(session, inspection, queues.byService),
-      inspectMembership(session, inspection.view),
-    ]);
-    const replicas = spool && replicasBySpool.get(spool.id)?.replicas;
+    const replicas = spool && replication.get(spool.id)?.replicas;
+    const deliveryFindings = [...findings, ...diagnosePublishedHops(inspection, [...queues.keys()])];
+    const spoolFindings = diagnoseSpools(inspection.cib, queues);
     return buildStatusReport(
       inspection,
       {
-        drift: drift?.found,
+        drift,
         queues: first && toCountsByNode(inspection, first),
         ...(spool && { spool }),
         ...(replicas && { replicas }),
-        smtp: await probes.found,
-        standbys: await probes.standbys,
+        smtp,
+        standbys,
       },
-      queues.unmanaged,
-      [
-        ...membership,
-        ...queues.remarks,
-        ...diagnoseReplicas(replicasBySpool),
-        ...diagnoseSpools(inspection.cib, queues.byService),
-      ],
+      unmanaged,
+      [...membership, ...network, ...deliveryFindings, ...diagnoseReplicas(replication), ...spoolFindings],
+      { queues, findings: [...deliveryFindings, ...spoolFindings] },
     );
+  };
+}
+
+/** Returns a function that calls `read` only if the key has changed, or the last result is too old. It keeps no failure. */
+function createCache<Value>(maxAgeMs: number): (key: string, read: () => Promise<Value>) => Promise<Value> {
+  let last: { key: string; at: number; value: Value } | undefined;
+  return async (key, read) => {
+    if (last?.key !== key || Date.now() - last.at > maxAgeMs) last = { key, value: await read(), at: Date.now() };
+    return last.value;
+  };
+}
+
+interface QueueFacts extends DeliveryFacts {
+  readonly unmanaged: readonly UnmanagedService[];
+}
+
+async function readQueueFacts(session: ClusterSession, inspection: ClusterInspection): Promise<QueueFacts> {
+  const queues = await readServiceQueues(session, inspection);
+  const [unmanaged, deliveries] = await Promise.all([
+    findUnmanagedServices(session, inspection, queues),
+    readDeliveries(session, queues),
+  ]);
+  return { queues, unmanaged, findings: diagnoseDeliveries(inspection, queues, deliveries) };
+}
+
+/** `status` tries no next hop itself, and reports the health check's last trials. */
+function diagnosePublishedHops({ cib, evidence }: ClusterInspection, services: readonly string[]): Diagnostic[] {
+  const byNode = new Map(usableNodes(evidence).map((node) => [node, undefined]));
+  return services.flatMap((service) =>
+    diagnoseNextHops(withPublishedTrials(cib, evidence.placement, { service, byNode })),
+  );
+}
+
+function createDriftReader(
+  session: ClusterSession,
+  firstQueries: StackQueries | undefined,
+): (inspection: ClusterInspection) => Promise<StatusReport["drift"]> {
+  if (!firstQueries) return () => Promise.resolve(undefined);
+  let unused: StackQueries | undefined = firstQueries;
+  let last: { epoch: number; at: number; found: StatusReport["drift"] } | undefined;
+  return async (inspection) => {
+    const queries = unused ?? new StackQueries(firstQueries.choice);
+    unused = undefined;
+    const { epoch } = inspection.cib.version;
+    if (servesWithoutQuorum(inspection)) last = undefined;
+    else if (last?.epoch !== epoch || (last.found?.length && Date.now() - last.at > driftCacheMs)) {
+      const declared = await readClusterResources(queries, session);
+      last = { epoch, at: Date.now(), found: await findStackDrift(session.deployment, declared) };
+    }
+    return last?.found;
   };
 }
 
 /** Returns the drift of the stack's resources, or undefined if the stack has no resources in this cluster. */
 async function findStackDrift(
   deployment: SessionOwner,
-  { found, problem }: Awaited<ReturnType<typeof exportClusterResources>>,
+  { found, problem }: ClusterResources,
 ): Promise<StatusReport["drift"]> {
   if (problem !== undefined) return [{ name: "", resourceId: "the stack's state", problem, inputs: [] }];
   return found.length > 0 ? detectDrift(deployment, found) : undefined;

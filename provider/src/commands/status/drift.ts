@@ -96,7 +96,7 @@ async function compareResource(
   // Files and machines are compared by `pulumi refresh`, which records the differences in the state.
   if (resourceType.outsideCib) return hasUnfinishedWork ? [{ ...summary, inputs: [] }] : [];
   try {
-    const read = await resourceType.read({ session: sessionOf(stored.connection), state: stored });
+    const read = await resourceType.read({ session: sessionOf(stored.connection), state: stored, isInputsOnly: true });
     if (!read) return [{ ...summary, isGone: true, inputs: [] }];
     const current = toJson(read);
     const unmarked = [stored, current].flatMap((one) => findUnmarkedSecrets(resourceType, one));

@@ -11,9 +11,12 @@ import type { Drift } from "./drift";
 import { diagnosticToJson, findingKey, formatSummary, type Diagnostic } from "../../diagnosis/diagnostic";
 import { explainResources, explainResource, withTestResults, type Answer } from "../explain/answer";
 import { findFailovers, type Failover } from "../explain/failovers";
+import { mailFlowToJson, noDeliveryFacts, type MailFlow } from "../../diagnosis/mailFlow";
 import type { HealthVerdict } from "../../diagnosis/smtp";
 
 export interface StatusReport {
+  /** Whether each Postfix resource takes mail, and whether that leaves. */
+  readonly mail: readonly MailFlow[];
   /** When the cluster was read, in epoch milliseconds. */
   readonly at: number;
   /** The node from which the data was read. */
@@ -27,6 +30,8 @@ export interface StatusReport {
     readonly idle: readonly Diagnostic[];
   }[];
   readonly resources: readonly ResourceRow[];
+  /** The ids of the package's own agents that are well. */
+  readonly helpers: readonly string[];
   readonly failovers: readonly Failover[];
   /** Findings that are worth knowing even if every resource runs. */
   readonly remarks: readonly Diagnostic[];
@@ -72,22 +77,26 @@ export function buildStatusReport(
   }: Partial<Pick<StatusReport, "queues" | "spool" | "replicas" | "drift" | "smtp" | "standbys">> = {},
   unmanaged: readonly UnmanagedService[] = [],
   nodeRemarks: readonly Diagnostic[] = [],
+  delivery = noDeliveryFacts(),
 ): StatusReport & { toJSON(): object } {
   const { evidence, status, from } = inspection;
   const { simulated, now } = evidence;
-  const { answers, remarks, healthChecks } = explainResources(inspection, [], smtp, unmanaged, nodeRemarks, standbys);
+  const explanation = explainResources(inspection, [], smtp, unmanaged, nodeRemarks, standbys, delivery);
+  const { mail, answers, helpers, remarks, healthChecks } = explanation;
   const nodes = simulated.nodes.map(({ name }) => ({
     name,
     idle: withSafeAdvice(inspection, diagnoseIdleNode(evidence, name)),
   }));
   const nodeKeys = new Set(nodes.flatMap((node) => node.idle.map(findingKey)));
   const report: StatusReport = {
+    mail,
     at: now,
     from,
     controller: status.dc,
     quorate: status.quorate,
     nodes,
     resources: answers.flatMap(({ id }) => buildRows(inspection, smtp, nodeRemarks, id, 0)),
+    helpers,
     failovers: findFailovers(inspection),
     remarks: remarks.filter((remark) => !nodeKeys.has(findingKey(remark))),
     smtp,
@@ -102,6 +111,7 @@ export function buildStatusReport(
 function reportToJson(report: StatusReport): object {
   return {
     ...report,
+    mail: report.mail.map(mailFlowToJson),
     nodes: report.nodes.map(({ name, idle }) => ({ name, idle: idle.map((cause) => formatSummary(cause)) })),
     resources: report.resources.map((row) => (row.why ? { ...row, why: formatSummary(row.why) } : row)),
     remarks: report.remarks.map(diagnosticToJson),

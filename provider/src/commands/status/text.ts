@@ -1,6 +1,7 @@
 /** Formats the result of `status` for a terminal. */
 import { formatTable } from "../format/table";
-import { describeAge, countQueuedMessages } from "../../postfix/queues";
+import { formatHelpers, isAmongHelpers } from "../format/helpers";
+import { formatMail, withoutMailFindings } from "../format/mail";
 import { describeSpool } from "../../postfix/spool/locate";
 import type { Drift } from "./drift";
 import { terminalColumns, wrapText } from "../format/wrap";
@@ -9,18 +10,17 @@ import { formatTimestamp } from "../format/time";
 import { describeReplicas } from "../../diagnosis/replicas";
 import { formatSummary } from "../../diagnosis/diagnostic";
 import { packageAgent } from "../../model/healthCheck";
-import { hotStandbyCloneId } from "../../model/hotStandby";
 
 /** The number of recent failovers that are shown. */
 const maxFailoversShown = 5;
 
 /** @param connectionWords the result of `formatConnectionOptions`, for the command that the report recommends */
 export function formatStatusReport(report: StatusReport, connectionWords = ""): string {
-  const { nodes, resources, remarks, queues, spool, replicas, drift } = report;
+  const { mail, nodes, resources, helpers, remarks, spool, replicas, drift } = report;
   const ready = nodes.filter(({ idle }) => idle.length === 0).map(({ name }) => name);
-  const { rows, helpers } = foldHelpers(report, ready);
   const failovers = report.failovers.filter(({ id }) => !helpers.includes(id));
   return [
+    ...formatMail(mail, (finding) => wrapText(formatSummary(finding), "  - ")),
     ...formatHeading(report),
     "",
     ...formatRows(
@@ -32,18 +32,17 @@ export function formatStatusReport(report: StatusReport, connectionWords = ""): 
     ),
     "",
     ...(resources.length > 0
-      ? formatRows(rows.map((row) => resourceCells(row, ready)))
+      ? formatRows(arrangeRows(report).map((row) => resourceCells(row, ready)))
       : ["  The cluster has no resources."]),
-    ...(helpers.length > 0 ? wrapText(helpers.join(", "), "   helpers running: ") : []),
+    ...formatHelpers(helpers, "   helpers running: "),
     ...formatSection("Last failovers", formatFailovers({ ...report, failovers })),
     ...formatSection(
       "Notes",
-      remarks.map((remark) => truncateLine(`  - ${formatSummary(remark)}`)),
+      withoutMailFindings(remarks, mail).map((remark) => truncateLine(`  - ${formatSummary(remark)}`)),
     ),
     ...formatSection("Differs from the stack", formatDrift(drift)),
     ...(drift?.length === 0 ? ["", "The cluster matches the stack's state."] : []),
-    ...(queues ? ["", ...wrapText(formatQueues(queues), "Mail queues: ")] : []),
-    ...(spool ? wrapText(describeSpool(spool), "") : []),
+    ...(spool ? ["", ...wrapText(describeSpool(spool), "")] : []),
     ...(replicas ? wrapText(describeReplicas(replicas), "") : []),
     ...(resources.some(({ state }) => state !== "runs") || remarks.length > 0
       ? ["", `For the cause and the fix: npx pulumi-pacemaker explain${connectionWords}`]
@@ -53,25 +52,12 @@ export function formatStatusReport(report: StatusReport, connectionWords = ""): 
     .join("");
 }
 
-/** Returns the ids of the package's agents that are healthy, and all other rows. Those of the agents come last. */
-function foldHelpers(
-  { resources, remarks }: StatusReport,
-  ready: readonly string[],
-): { rows: ResourceRow[]; helpers: string[] } {
-  const agents = resources.filter(({ id, agent }) => agent === packageAgent(id));
-  const withClone = ({ id }: ResourceRow): ResourceRow[] =>
-    resources.filter((row) => [id, hotStandbyCloneId(id)].includes(row.id));
-  const isHealthy = ({ id, kind, state, nodes }: ResourceRow): boolean =>
-    state === "runs" &&
-    (kind !== "clone" || ready.every((node) => nodes.includes(node))) &&
-    !remarks.some(({ subject }) => subject === id);
-  const healthy = agents.filter((agent) => withClone(agent).every(isHealthy));
-  const agentRows = agents.flatMap(withClone);
-  const troubled = agents.filter((agent) => !healthy.includes(agent)).flatMap(withClone);
-  return {
-    rows: [...resources.filter((row) => !agentRows.includes(row)), ...troubled],
-    helpers: healthy.map(({ id }) => id),
-  };
+/** Leaves out the rows of the package's agents that are well, and puts those of the other agents last. */
+function arrangeRows({ resources, helpers }: StatusReport): ResourceRow[] {
+  const agents = resources.filter(({ id, agent }) => agent === packageAgent(id)).map(({ id }) => id);
+  const shown = resources.filter(({ id }) => !isAmongHelpers(helpers, id));
+  const isAgent = ({ id }: ResourceRow): boolean => isAmongHelpers(agents, id);
+  return [...shown.filter((row) => !isAgent(row)), ...shown.filter(isAgent)];
 }
 
 /** Formats the summary of the cluster, with the time aligned to the right. */
@@ -179,16 +165,6 @@ function describeDrift({ resourceId, problem, isGone, unfinishedOn, inputs }: Dr
 }
 
 const formatValue = (value: unknown): string => (value === undefined ? "not set" : JSON.stringify(value));
-
-function formatQueues(queues: NonNullable<StatusReport["queues"]>): string {
-  return Object.entries(queues)
-    .map(([node, queue]) => {
-      if (!queue) return `${node} unknown`;
-      const size = countQueuedMessages(queue);
-      return size === 0 ? `${node} empty` : `${node} ${size} (oldest ${describeAge(queue.oldestSeconds)})`;
-    })
-    .join(", ");
-}
 
 /** Truncates a line to the width of the terminal. `explain` shows the full text. */
 function truncateLine(line: string): string {

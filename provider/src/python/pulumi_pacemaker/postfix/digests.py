@@ -27,6 +27,8 @@ CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE---
 
 # A larger table is compared by the bytes of its source, so that a check stays cheap.
 MAX_PARSED_BYTES = 4 << 20
+# A larger file is not read at all while it is as a rollout has written it.
+MAX_REREAD_BYTES = 1 << 20
 # Of the files that other users control, no more than this is read in all.
 MAX_FOREIGN_FILES = 2000
 MAX_FOREIGN_BYTES = 128 << 20
@@ -63,6 +65,8 @@ def named_uses(settings: Sequence[Tuple[str, str]], list_parameters: Sequence[st
 
 
 def nested_uses(text: str, kind: str) -> List[Use]:
+    if "/" not in text:
+        return []
     entries = "\n".join(logical_lines(text))
     if kind == LIST:
         return list(uses_in(entries, LIST))
@@ -78,6 +82,19 @@ def sha256_of_file(opened: Opened) -> str:
     for block in opened.blocks(opened.status.st_size):
         digest.update(block)
     return digest.hexdigest()
+
+
+def recorded_digest(opened: Opened) -> Optional[str]:
+    """The SHA-256 that a rollout has recorded for a large file, unless the file has been written since.
+
+    Whoever may write a file may also set its attributes, so they count only for a file that no other user controls.
+    """
+    status, handle = opened.status, opened.file.fileno()
+    if status.st_size > MAX_REREAD_BYTES and not opened.authors:
+        with contextlib.suppress(OSError):
+            if os.getxattr(handle, "user.pulumi-pacemaker.stamp") == b"%d %d" % (status.st_size, status.st_mtime_ns):
+                return os.getxattr(handle, "user.pulumi-pacemaker.sha256").decode("ascii", "replace")
+    return None
 
 
 def is_missing(path: str) -> bool:
@@ -103,6 +120,8 @@ class Digester:
         self.tools_folder = tools_folder
         # The entries of the built tables that were listed, by path.
         self.built: Dict[str, Text] = {}
+        # The paths of the files that count by their recorded digest.
+        self.recorded: Set[str] = set()
         self.unbuilt = unbuilt
         # Why a file was not read, or the files that it names, by path.
         self.omissions: Dict[str, str] = {}
@@ -149,15 +168,20 @@ class Digester:
         digests: Digests = {}
         text = Text("")
         with self.noting_refusal(path), open_regular(path, named_by) as opened:
+            recorded = recorded_digest(opened)
+            if recorded:
+                self.recorded.add(path)
+                return {"source": [recorded]}, text
             self.count(opened)
             if opened.status.st_size > MAX_PARSED_BYTES:
                 digests["source"] = [sha256_of_file(opened)]
             else:
                 content = opened.read(MAX_PARSED_BYTES).decode("utf-8", "surrogateescape")
                 text = Text(content, opened.authors)
-                digests["source"] = (
-                    [sha256(content)] if kind == BYTES else self.of_entries(self.entries(content, kind), kind)
-                )
+                # Another node may have only the recorded digest of the same bytes.
+                of_bytes = [sha256(content)] if kind == BYTES or opened.status.st_size > MAX_REREAD_BYTES else []
+                of_entries = [] if kind == BYTES else self.of_entries(self.entries(content, kind), kind)
+                digests["source"] = of_entries + of_bytes
         if kind == BYTES:
             digests["certificates"] = CERTIFICATE.findall(text.content)[:1]
         built = self.built_entries(use, named_by)

@@ -3,7 +3,7 @@
 import hashlib
 import os
 import re
-from typing import Dict, Iterator, List, NamedTuple, Sequence, Tuple
+from typing import Collection, Dict, Iterator, List, NamedTuple, Sequence, Tuple
 
 from pulumi_pacemaker.base.opening import NO_USERS, Irregular, Users, open_regular
 from pulumi_pacemaker.postfix.configuration import items
@@ -16,6 +16,8 @@ Entry = Tuple[str, str]
 
 TABLE = re.compile(r"\b([a-z]+):(\{(?:[^{}]|\{[^{}]*\})*\}|/[^\s,{}]+|(?<=static:)[^\s,{}]+)")
 PATTERN_ENTRY = re.compile(r"!?([^\w\s])(?:\\.|(?!\1)[^\\])*\1\S*\s+(.*)")
+# The key of an alias ends with a colon.
+KEYED_ENTRY = re.compile(r"(?s)^\s*([^\s:]*)(?::|\s+:(?!(?i:include):))?(.*)")
 # The most names of one kind that a node reports.
 MAX_NAMES = 10000
 
@@ -49,19 +51,27 @@ def entry_in(line: str, table_type: str) -> Entry:
     if table_type in ORDERED:
         found = PATTERN_ENTRY.match(line)
         return "", found.group(2) if found else ""
-    # The key of an alias ends with a colon.
-    key, value = re.findall(r"(?s)^\s*([^\s:]*)(?::|\s+:(?!(?i:include):))?(.*)", line)[0]
+    key, value = KEYED_ENTRY.findall(line)[0]
     return key.lower(), value.strip()
 
 
 class Routing:
     def __init__(
-        self, settings: Settings, master: Sequence[str], declared: Dict[str, str], built: Dict[str, Text]
+        self,
+        settings: Settings,
+        master: Sequence[str],
+        declared: Dict[str, str],
+        built: Dict[str, Text],
+        skipped: Collection[str] = (),
     ) -> None:
-        """`settings` has all parameters, expanded. `built` has the entries of the built tables that were listed."""
+        """`settings` has all parameters, expanded. `built` has the entries of the built tables that were listed.
+
+        The files at the paths in `skipped` count as empty.
+        """
         self.settings = settings
         self.declared = declared
         self.built = built
+        self.skipped = skipped
         self.tables: Dict[Tuple[str, str, Users], List[Table]] = {}
         self.foreign_bytes = 0
         # The name, the program and the settings of each service.
@@ -91,7 +101,7 @@ class Routing:
         """A file that cannot be read is empty. So are those that other users name, once they have used up the limit."""
         if path in self.declared:
             return Text(self.declared[path])
-        if named_by and self.foreign_bytes > MAX_FOREIGN_BYTES:
+        if path in self.skipped or (named_by and self.foreign_bytes > MAX_FOREIGN_BYTES):
             return Text("")
         try:
             text = read_lines(path, named_by)

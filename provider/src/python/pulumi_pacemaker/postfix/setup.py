@@ -99,6 +99,7 @@ def read_setup(request: Dict[str, Any], scratch: str) -> Dict[str, object]:
     unbuilt = built_at_start(folder, effective.get("alias_database", ""))
     digester = Digester(own_name_pattern(names), declared, scratch, unbuilt)
     files = digester.digest_all(uses)
+    routing = Routing(effective, list(master.values()), declared, digester.built, digester.recorded)
     return {
         "version": effective.get("mail_version", ""),
         "names": names,
@@ -109,7 +110,7 @@ def read_setup(request: Dict[str, Any], scratch: str) -> Dict[str, object]:
         "master": master,
         "files": files,
         "omissions": digester.omissions,
-        "surroundings": find_surroundings(Routing(effective, list(master.values()), declared, digester.built), names),
+        "surroundings": find_surroundings(routing, names),
         "needs": find_needs(settings, master, postconf(scratch, "-m"), declared),
         "hasSnakeoil": not is_missing(distributions()["debian"]["placeholder"]["certificate"]),
         "rollouts": list(read_rollouts(request["records"], folder)),
