@@ -15,15 +15,15 @@ import { diagnoseSpools } from "../../diagnosis/spool";
 import type { ClusterSession } from "../../session/clusterSession";
 import { explainResources, listExplainableIds, requestedPrimitives, type Explanation } from "./answer";
 import { formatCheckResult, judge, type CheckSubject } from "./check";
+import { beginComparison, type StackComparison } from "./comparison";
 import { findWeaknesses } from "./redundancy";
 import { formatExplanation } from "./text";
 import { defineCommand, type Output } from "../command";
 import { connectionOptions, stackQueriesOf, withConnection } from "../connection";
 import type { StackQueries } from "../stackQueries";
 import { readClusterResources } from "../stackState";
-import { detectDrift, findMissingFiles } from "../status/drift";
 import { UsageError } from "../usage";
-import { diagnoseOutdatedNodes, readFileRevisions, type MissingFiles } from "../../diagnosis/outdatedNodes";
+import { diagnoseOutdatedNodes, readFileRevisions } from "../../diagnosis/outdatedNodes";
 import { compareWithActiveNodes, diagnoseDifferingNodes } from "../../diagnosis/differingNodes";
 import type { DeclaredDifferences } from "../../postfix/sync";
 import { collectDeclaredDifferences } from "../perNode";
@@ -96,11 +96,11 @@ async function check(
   { ids, connect, json, stack }: ExplainOptions,
   { out }: Output,
 ): Promise<number> {
+  const finishComparison = stack && ids.length === 0 ? beginComparison(session, stack) : undefined;
   const inspection = await inspectCluster(session);
   const known = listExplainableIds(inspection);
   const present = ids.filter((id) => known.includes(id));
-  const comparison =
-    stack && ids.length === 0 && !servesWithoutQuorum(inspection) ? compareWithStack(session, stack) : undefined;
+  const comparison = servesWithoutQuorum(inspection) ? undefined : finishComparison?.();
   const [compared, explanation] = await Promise.all([
     comparison,
     collectExplanation(session, inspection, present, { connect, stack }, comparison),
@@ -120,28 +120,6 @@ async function check(
     json ? `${JSON.stringify({ check: result, ...explanation.toJSON() }, undefined, 2)}\n` : formatCheckResult(result),
   );
   return result.code;
-}
-
-/** What the stack's state adds to a check. */
-interface StackComparison extends Pick<CheckSubject, "missing" | "unread"> {
-  readonly missingFiles?: readonly MissingFiles[];
-  readonly declared?: DeclaredDifferences;
-}
-
-async function compareWithStack(session: ClusterSession, stack: StackQueries): Promise<StackComparison> {
-  const { found, problem } = await readClusterResources(stack, session);
-  if (problem !== undefined) return { missing: [], unread: [`the stack's state could not be read: ${problem}`] };
-  const { deployment } = session;
-  const [drift, missingFiles] = await Promise.all([
-    detectDrift(deployment, found),
-    findMissingFiles(deployment, found),
-  ]);
-  return {
-    missingFiles,
-    declared: collectDeclaredDifferences(found),
-    missing: drift.filter(({ isGone }) => isGone).map(({ resourceId }) => resourceId),
-    unread: drift.flatMap((one) => (one.problem ? `${one.resourceId} could not be compared: ${one.problem}` : [])),
-  };
 }
 
 async function collectExplanation(

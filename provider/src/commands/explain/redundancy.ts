@@ -1,5 +1,5 @@
 /** Finds the reasons why the next failure would be an outage. */
-import { observe, type ClusterReader } from "../../cluster/cibReader";
+import { observeShared, type ClusterReader } from "../../cluster/cibReader";
 import { parseToolOutput } from "../../cluster/nodes/nodeSet";
 import { askPartitionOf } from "../../cluster/nodes/partition";
 import { readVotes } from "../../cluster/nodes/votes";
@@ -53,7 +53,7 @@ async function simulateLosses(
   const { status, view } = inspection;
   // Unless exactly one partition has quorum, a takeover cannot be predicted. Another remark reports that.
   if (!view.isDecided) return [];
-  const { clusterNode, fullXml } = await observe(session);
+  const { clusterNode, fullXml } = await observeShared(session);
   const simulations = listLosses(inspection, explanation, ids).map(async (loss) => {
     const without = [loss.node, ...loss.unfit.keys()];
     const cib = withBans(withNodesInStandby(fullXml, [loss.node]), loss.ids.slice(0, 1), [...loss.unfit.keys()]);

@@ -68,14 +68,16 @@ export async function findMissingFiles(
 
 /**
  * Returns sessions that discard the messages which the `read` handlers log during a refresh, because these do not belong
- * in a report. They read from the same node as the owner's sessions.
+ * in a report. They read from the same node as the owner's sessions, and use the CIB that those have just read.
  */
 function mutedSessions(owner: SessionOwner): SessionOwner["session"] {
   const muted = new Deployment({ transport: owner.transport, resourceTypes, sink: async () => undefined });
   muted.secrets.add(() => owner.secrets.list());
   return (connection) => {
     const session = muted.session(connection);
-    session.nodes.followChoiceOf(owner.session(connection).nodes);
+    const { nodes, cibCache } = owner.session(connection);
+    session.nodes.followChoiceOf(nodes);
+    session.cibCache.snapshot ??= cibCache.snapshot;
     return session;
   };
 }
