@@ -3,12 +3,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually, freshLab, makeProject, oneSuite, succeeded } from "../../../harness/cluster";
 import { oursIn } from "../../../harness/commands/command";
-import { addressNode, program } from "../../../harness/postfix/stack";
+import { addressNode } from "../../../harness/postfix/stack";
 import { startNode, stopNode } from "../../../lab";
 
 test("explain and status say where mail is taken, and that some may wait on a dead node", async (t) => {
   const lab = await freshLab(t, oneSuite("bookworm"));
-  const project = await makeProject(t, lab, { program: program({ standby: "hot" }) });
+  const program = `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, standby: "hot" });`;
+  const project = await makeProject(t, lab, { program });
   succeeded(await project.up());
   const printed = async (...args: string[]): Promise<string> => (await oursIn(project, args)).stdout;
   const takenOn = (node: string): string => `Mail is taken at ${lab.floatingAddress} on ${node}.\nMail leaves.\n`;
