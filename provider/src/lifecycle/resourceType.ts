@@ -26,6 +26,11 @@ export interface StateRequest<State> {
   readonly state: State;
 }
 
+export interface ReadRequest<State> extends StateRequest<State> {
+  /** Set if the caller compares only the inputs. The handler may then skip the queries for outputs and warnings. */
+  readonly isInputsOnly?: boolean;
+}
+
 export interface DeleteRequest<State> extends StateRequest<State> {
   /** Undefined if Pulumi's request did not reveal it. */
   readonly urn?: string | undefined;
@@ -75,7 +80,7 @@ export interface Lifecycle<Given, Outputs> {
   /** Waits until the resource runs, and verifies it. If this throws, the object exists but does not work. */
   readonly awaitReady: (request: Request<Given> & { applied: Applied<Outputs> }) => Promise<Outputs>;
   /** Returns the current state, or undefined if the object is known to be absent. */
-  readonly read: (request: StateRequest<Given & Outputs>) => Promise<(Given & Outputs) | undefined>;
+  readonly read: (request: ReadRequest<Given & Outputs>) => Promise<(Given & Outputs) | undefined>;
   /** Deletes the object. It succeeds if the object is absent. */
   readonly delete: (request: DeleteRequest<Given & Outputs>) => Promise<void>;
   /** Returns the resources whose node is the `activeNode` output. The list is empty if there is no such output. */

@@ -2,7 +2,7 @@
 import { recheckEndpoints } from "../../await/serviceCheck";
 import { findCommonStartedNode } from "../../await/start";
 import { observeShared } from "../../cluster/cibReader";
-import type { StateRequest } from "../../lifecycle/resourceType";
+import type { ReadRequest } from "../../lifecycle/resourceType";
 import type { Properties } from "../../manifest/inputs";
 import { hasStickiness, hidesStickiness } from "../../marks/stickiness";
 import { isInNetworkNamespace } from "../../model/addresses";
@@ -17,7 +17,7 @@ import { verifyOnRefresh } from "../primitives/verify";
 import { readWaitForFencing } from "./earlyTakeover";
 import type { State } from "./schema";
 
-export async function readAddress({ session, state }: StateRequest<State>): Promise<State | undefined> {
+export async function readAddress({ session, state, isInputsOnly }: ReadRequest<State>): Promise<State | undefined> {
   const { cib, status } = await observeShared(session);
   const primitive = cib.primitives.get(state.resourceId);
   if (!primitive || primitive.agent !== "ocf:heartbeat:IPaddr2") return undefined;
@@ -25,6 +25,7 @@ export async function readAddress({ session, state }: StateRequest<State>): Prom
   const { ip, cidr_netmask: netmask } = primitive.options;
   const prefix = netmask === undefined ? undefined : parsePrefix(netmask);
   const isHealthy =
+    isInputsOnly ||
     // The address of a group member is checked by the group's refresh.
     state.group !== undefined ||
     node === undefined ||
@@ -37,7 +38,10 @@ export async function readAddress({ session, state }: StateRequest<State>): Prom
       ports: [],
     }));
   const passesVerify =
-    !isHealthy || state.group !== undefined || (await verifyOnRefresh(session, state, { node, cib, status }));
+    isInputsOnly ||
+    !isHealthy ||
+    state.group !== undefined ||
+    (await verifyOnRefresh(session, state, { node, cib, status }));
   return {
     ...state,
     ip: sameAddress(primitive.options.ip ?? "", state.ip) ? state.ip : (primitive.options.ip ?? ""),

@@ -10,14 +10,14 @@ import { hotStandbyParts } from "../../plan/hotStandby";
 import { isHotToColdUnfinished, hotStandbyActiveNode, detectStandbyMode, reportStandbyDrift } from "./hotStandby";
 import { verifyOnRefresh } from "../primitives/verify";
 import { readAttributes } from "../../plan/primitive";
-import type { StateRequest } from "../../lifecycle/resourceType";
+import type { ReadRequest } from "../../lifecycle/resourceType";
 import { addressOf } from "./addresses";
 import { toDeclaredGroup } from "./plan";
 import { reportEveryNodeDrift, withEveryNodeMembers } from "./everyNode";
 import { findStoppedFormerMembers } from "./formerMembers";
 import type { State } from "./schema";
 
-export async function readGroup({ session, state }: StateRequest<State>): Promise<State | undefined> {
+export async function readGroup({ session, state, isInputsOnly }: ReadRequest<State>): Promise<State | undefined> {
   const observation = await observeShared(session);
   const { cib, status } = observation;
   const standby = detectStandbyMode(cib, state.resourceId, state.members);
@@ -26,6 +26,7 @@ export async function readGroup({ session, state }: StateRequest<State>): Promis
   const group = cib.groups.get(state.resourceId);
   const node = isHot ? hotStandbyActiveNode(observation, state) : findCommonStartedNode(status, groupedMembers(state));
   const isHealthy =
+    isInputsOnly ||
     node === undefined ||
     (await recheckEndpoints(session, {
       resource: state.resourceId,
@@ -45,7 +46,7 @@ export async function readGroup({ session, state }: StateRequest<State>): Promis
     (group?.members ?? []).some(
       (id) => state.members.includes(id) && hasStagedMark(cib.primitives.get(id) ?? { meta: {} }),
     );
-  const passesVerify = !isHealthy || (await verifyOnRefresh(session, state, { node, cib, status }));
+  const passesVerify = isInputsOnly || !isHealthy || (await verifyOnRefresh(session, state, { node, cib, status }));
   return {
     ...state,
     standby: isHot ? standby : undefined,

@@ -1,6 +1,6 @@
 /** Reads a SystemdResource from the cluster, for a refresh or an import. */
 import { observeShared } from "../../cluster/cibReader";
-import type { StateRequest } from "../../lifecycle/resourceType";
+import type { ReadRequest } from "../../lifecycle/resourceType";
 import type { Properties } from "../../manifest/inputs";
 import type { Primitive } from "../../model/cib";
 import { shortUnitName } from "../../model/unit";
@@ -12,16 +12,16 @@ import { refreshPostfix } from "./postfix/refresh";
 import type { State } from "./schema";
 import { readUnitDrift } from "./unitDrift";
 
-export async function readUnit({ session, state }: StateRequest<State>): Promise<State | undefined> {
+export async function readUnit({ session, state, isInputsOnly }: ReadRequest<State>): Promise<State | undefined> {
   const { cib, status } = await observeShared(session);
   const primitive = cib.primitives.get(state.resourceId);
   if (!primitive?.agent.startsWith("systemd:")) return undefined;
   const registeredUnit = unitOfAgent(primitive.agent);
-  const postfixOutputs = await refreshPostfix(session, state, status);
+  const postfixOutputs = isInputsOnly ? {} : await refreshPostfix(session, state, status);
   return {
     ...state,
     ...postfixOutputs,
-    drift: await readUnitDrift(session, status, { ...state, registeredUnit }),
+    drift: isInputsOnly ? state.drift : await readUnitDrift(session, status, { ...state, registeredUnit }),
     unit: registeredUnit === state.registeredUnit ? state.unit : registeredUnit,
     registeredUnit,
     monitorInterval: readMonitorInterval(primitive, state.monitorInterval),
