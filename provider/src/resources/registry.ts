@@ -1,5 +1,5 @@
 /** The table of all resource types. */
-import type { ResourceTypes } from "../lifecycle/resourceType";
+import type { ResourceType } from "../lifecycle/resourceType";
 import { floatingIp } from "./address/floatingIp";
 import { primitive } from "./primitives/primitive";
 import { systemdResource } from "./systemd/systemdResource";
@@ -22,7 +22,7 @@ import { alert } from "./settings/alert";
 import { tag } from "./settings/tag";
 import { synchronizedFiles } from "./files/synchronizedFiles";
 
-export const resourceTypes: ResourceTypes = new Map(
+export const resourceTypes: ReadonlyMap<string, ResourceType> = new Map(
   [
     aclRole,
     alert,

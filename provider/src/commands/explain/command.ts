@@ -16,27 +16,27 @@ import { diagnoseSpools } from "../../diagnosis/spool";
 import type { ClusterSession } from "../../session/clusterSession";
 import { explainResources, listExplainableIds, requestedPrimitives, type Explanation } from "./answer";
 import { formatCheckResult, judge, type CheckSubject } from "./check";
+import { beginComparison, type StackComparison } from "./comparison";
 import { findWeaknesses } from "./redundancy";
 import { formatExplanation } from "./text";
 import { defineCommand, type Output } from "../command";
-import { connectionOptions, stackOfConnection, withConnection } from "../connection";
-import type { StackChoice } from "../../pulumi/cli";
-import { exportClusterResources } from "../stackState";
-import { detectDrift, findMissingFiles } from "../status/drift";
+import { connectionOptions, stackQueriesOf, withConnection } from "../connection";
+import type { StackQueries } from "../stackQueries";
+import { readClusterResources } from "../stackState";
 import { UsageError } from "../usage";
-import { diagnoseOutdatedNodes, readFileRevisions, type MissingFiles } from "../../diagnosis/outdatedNodes";
+import { diagnoseOutdatedNodes, readFileRevisions } from "../../diagnosis/outdatedNodes";
 import { compareWithActiveNodes, diagnoseDifferingNodes } from "../../diagnosis/differingNodes";
 import type { DeclaredDifferences } from "../../postfix/sync";
-import { collectDeclaredDifferences, readDeclaredDifferences } from "../perNode";
+import { collectDeclaredDifferences } from "../perNode";
 import { findRefusedUnits } from "../../diagnosis/refusedUnits";
 import { findServedTargets, servesWithoutQuorum } from "../../diagnosis/gate";
 
 export const explainCommand = defineCommand({
   usage: "[RESOURCE...] [--check] [--connect] [--json] [CONNECTION]",
-  help: `explain shows why a resource is not running: the cause, related observations, and the
-commands that fix it. For a running resource, it shows why it is on its node. It also
-tests on the nodes the network of each floating address, whether each Postfix stack takes
-mail, and whether that mail leaves.
+  help: `explain tests on the nodes whether each Postfix stack takes mail, whether that mail
+leaves, and the network of each floating address. It then shows why a resource is not
+running: the cause, related observations, and the commands that fix it. For a running
+resource, it shows why it is on its node.
 
   RESOURCE             the id of a resource, group, clone, fencing device or tag
                        (default: all resources)
@@ -62,7 +62,7 @@ mail, and whether that mail leaves.
         ids,
         connect: values.connect === true,
         json: values.json === true,
-        stack: stackOfConnection(values),
+        stack: stackQueriesOf(cli, values),
       };
       return (values.check ? check : explain)(cli.deployment.session(connection), options, output);
     }),
@@ -72,7 +72,7 @@ interface ExplainOptions {
   readonly ids: readonly string[];
   readonly connect: boolean;
   readonly json: boolean;
-  readonly stack: StackChoice | undefined;
+  readonly stack: StackQueries | undefined;
 }
 
 /** Prints the explanation for the given resources, or for all. Returns exit code 1 if any of them is not running. */
@@ -97,11 +97,11 @@ async function check(
   { ids, connect, json, stack }: ExplainOptions,
   { out }: Output,
 ): Promise<number> {
+  const finishComparison = stack && ids.length === 0 ? beginComparison(session, stack) : undefined;
   const inspection = await inspectCluster(session);
   const known = listExplainableIds(inspection);
   const present = ids.filter((id) => known.includes(id));
-  const comparison =
-    stack && ids.length === 0 && !servesWithoutQuorum(inspection) ? compareWithStack(session, stack) : undefined;
+  const comparison = servesWithoutQuorum(inspection) ? undefined : finishComparison?.();
   const [compared, explanation] = await Promise.all([
     comparison,
     collectExplanation(session, inspection, present, { connect, stack }, comparison),
@@ -123,28 +123,6 @@ async function check(
   return result.code;
 }
 
-/** What the stack's state adds to a check. */
-interface StackComparison extends Pick<CheckSubject, "missing" | "unread"> {
-  readonly missingFiles?: readonly MissingFiles[];
-  readonly declared?: DeclaredDifferences;
-}
-
-async function compareWithStack(session: ClusterSession, stack: StackChoice): Promise<StackComparison> {
-  const { found, problem } = await exportClusterResources(stack, session);
-  if (problem !== undefined) return { missing: [], unread: [`the stack's state could not be read: ${problem}`] };
-  const { deployment } = session;
-  const [drift, missingFiles] = await Promise.all([
-    detectDrift(deployment, found),
-    findMissingFiles(deployment, found),
-  ]);
-  return {
-    missingFiles,
-    declared: collectDeclaredDifferences(found),
-    missing: drift.filter(({ isGone }) => isGone).map(({ resourceId }) => resourceId),
-    unread: drift.flatMap((one) => (one.problem ? `${one.resourceId} could not be compared: ${one.problem}` : [])),
-  };
-}
-
 async function collectExplanation(
   session: ClusterSession,
   inspection: LiveInspection,
@@ -157,7 +135,8 @@ async function collectExplanation(
     ({ service, addressId }) => requested.has(service) || requested.has(addressId),
   );
   const readDeclared = async (): Promise<DeclaredDifferences> =>
-    (await comparison)?.declared ?? readDeclaredDifferences(stack, session);
+    (await comparison)?.declared ??
+    collectDeclaredDifferences(stack ? (await readClusterResources(stack, session)).found : []);
   const probing = probeSmtp(session, inspection, targets);
   const counting = readServiceQueues(session, inspection, (id) => requested.has(id));
   const [
@@ -198,22 +177,27 @@ async function collectExplanation(
   const missingFiles = compared?.missingFiles?.filter(([, resource]) => !diverged.includes(resource));
   const outdated = diagnoseOutdatedNodes(inspection.cib, requested, revisions, missingFiles);
   const outdatedNodes = outdated.map(({ subject }) => subject);
-  const nodeRemarks = [
-    ...membership,
-    ...diagnoseNetwork(inspection, network),
-    ...unconnected.map(diagnoseFailedConnection),
+  const deliveryFindings = [
     ...diagnoseDeliveries(inspection, queues, deliveries),
     ...hops.flatMap((trials) =>
       diagnoseNextHops(withPublishedTrials(inspection.cib, inspection.evidence.placement, trials)),
     ),
+  ];
+  const spoolFindings = diagnoseSpools(inspection.cib, queues);
+  const nodeRemarks = [
+    ...membership,
+    ...diagnoseNetwork(inspection, network),
+    ...unconnected.map(diagnoseFailedConnection),
+    ...deliveryFindings,
     ...expectations,
     ...refusedUnits,
     ...outdated,
     ...differing.flatMap((one) => diagnoseDifferingNodes(session, one, outdatedNodes)),
     ...diagnoseReplicas(replication),
-    ...diagnoseSpools(inspection.cib, queues),
+    ...spoolFindings,
   ];
-  const explanation = explainResources(inspection, ids, smtp, unmanaged, nodeRemarks, standbys);
+  const delivery = { queues, findings: [...deliveryFindings, ...spoolFindings] };
+  const explanation = explainResources(inspection, ids, smtp, unmanaged, nodeRemarks, standbys, delivery);
   if (ids.length > 0 && explanation.answers.length === 0)
     throw new UsageError(`${ids.join(", ")} does not contain any resources: there is nothing to explain`);
   return explanation;

@@ -68,14 +68,16 @@ export async function findMissingFiles(
 
 /**
  * Returns sessions that discard the messages which the `read` handlers log during a refresh, because these do not belong
- * in a report. They read from the same node as the owner's sessions.
+ * in a report. They read from the same node as the owner's sessions, and use the CIB that those have just read.
  */
 function mutedSessions(owner: SessionOwner): SessionOwner["session"] {
   const muted = new Deployment({ transport: owner.transport, resourceTypes, sink: async () => undefined });
   muted.secrets.add(() => owner.secrets.list());
   return (connection) => {
     const session = muted.session(connection);
-    session.nodes.followChoiceOf(owner.session(connection).nodes);
+    const { nodes, cibCache } = owner.session(connection);
+    session.nodes.followChoiceOf(nodes);
+    session.cibCache.snapshot ??= cibCache.snapshot;
     return session;
   };
 }
@@ -96,7 +98,7 @@ async function compareResource(
   // Files and machines are compared by `pulumi refresh`, which records the differences in the state.
   if (resourceType.outsideCib) return hasUnfinishedWork ? [{ ...summary, inputs: [] }] : [];
   try {
-    const read = await resourceType.read({ session: sessionOf(stored.connection), state: stored });
+    const read = await resourceType.read({ session: sessionOf(stored.connection), state: stored, isInputsOnly: true });
     if (!read) return [{ ...summary, isGone: true, inputs: [] }];
     const current = toJson(read);
     const unmarked = [stored, current].flatMap((one) => findUnmarkedSecrets(resourceType, one));

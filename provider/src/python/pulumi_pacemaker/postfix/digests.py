@@ -9,6 +9,7 @@ from typing import Dict, Iterator, List, NamedTuple, Optional, Sequence, Set, Tu
 
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.base.opening import NO_USERS, Opened, Refused, Users, describe_users, open_regular, path_for_tools
+from pulumi_pacemaker.base.written import recorded_digest
 from pulumi_pacemaker.postfix.planned import logical_lines
 
 BUILT = {"btree": ".db", "cdb": ".cdb", "hash": ".db", "lmdb": ".lmdb"}
@@ -63,6 +64,8 @@ def named_uses(settings: Sequence[Tuple[str, str]], list_parameters: Sequence[st
 
 
 def nested_uses(text: str, kind: str) -> List[Use]:
+    if "/" not in text:
+        return []
     entries = "\n".join(logical_lines(text))
     if kind == LIST:
         return list(uses_in(entries, LIST))
@@ -103,6 +106,8 @@ class Digester:
         self.tools_folder = tools_folder
         # The entries of the built tables that were listed, by path.
         self.built: Dict[str, Text] = {}
+        # The paths of the files that count by their recorded digest.
+        self.recorded: Set[str] = set()
         self.unbuilt = unbuilt
         # Why a file was not read, or the files that it names, by path.
         self.omissions: Dict[str, str] = {}
@@ -149,15 +154,20 @@ class Digester:
         digests: Digests = {}
         text = Text("")
         with self.noting_refusal(path), open_regular(path, named_by) as opened:
+            recorded = recorded_digest(opened)
+            if recorded:
+                self.recorded.add(path)
+                return {"source": [recorded]}, text
             self.count(opened)
             if opened.status.st_size > MAX_PARSED_BYTES:
                 digests["source"] = [sha256_of_file(opened)]
             else:
                 content = opened.read(MAX_PARSED_BYTES).decode("utf-8", "surrogateescape")
                 text = Text(content, opened.authors)
-                digests["source"] = (
-                    [sha256(content)] if kind == BYTES else self.of_entries(self.entries(content, kind), kind)
-                )
+                # Another node may have only the recorded digest of the same bytes.
+                of_bytes = [sha256(content)] if kind == BYTES or opened.status.st_size > MAX_REREAD_BYTES else []
+                of_entries = [] if kind == BYTES else self.of_entries(self.entries(content, kind), kind)
+                digests["source"] = of_entries + of_bytes
         if kind == BYTES:
             digests["certificates"] = CERTIFICATE.findall(text.content)[:1]
         built = self.built_entries(use, named_by)

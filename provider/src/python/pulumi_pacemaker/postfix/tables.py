@@ -20,7 +20,7 @@ import tempfile
 from typing import Dict, List, NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.base.opening import MAX_COPIED_BYTES, open_regular, path_for_tools, read_regular
-from pulumi_pacemaker.base.written import BUILT_ATTRIBUTE, written_digest
+from pulumi_pacemaker.base.written import recorded_digest, recorded_origin
 
 # Starts a line that has no content of a file, and is therefore not censored: `ownWords` in model/files.ts.
 OWN_WORDS = "\x1e"
@@ -193,10 +193,10 @@ def is_of_other_type(kind: str, built_path: str) -> bool:
 def recorded_build(path: str) -> Optional[str]:
     """Returns "TOOL TYPE" if a rollout has built the only table of this large source, and neither has changed since."""
     built = [path + ending for ending in set(LISTABLE.values()) if os.path.exists(path + ending)]
-    with contextlib.suppress(OSError):
-        if len(built) == 1 and written_digest(built[0]):
-            how, _, source = os.getxattr(built[0], BUILT_ATTRIBUTE).decode("ascii", "replace").rpartition(" ")
-            return how if source == written_digest(path) else None
+    if len(built) == 1:
+        with contextlib.suppress(OSError), open_regular(path) as source, open_regular(built[0]) as table:
+            how, _, digest = recorded_origin(table).rpartition(" ")
+            return how if digest == recorded_digest(source) else None
     return None
 
 
