@@ -29,7 +29,11 @@ function twoNodes(t: TestContext) {
           exec(argv, options) {
             const request = Buffer.from(/b64decode\("([^"]*)/.exec(options?.stdin ?? "")?.[1] ?? "", "base64");
             if (request.length > 0)
-              requests.push({ ...(JSON.parse(String(request)) as { do: string }), node: address, length: request.length });
+              requests.push({
+                ...(JSON.parse(String(request)) as { do: string }),
+                node: address,
+                length: request.length,
+              });
             return nodes[address as keyof typeof nodes].exec(argv, options);
           },
         }),
@@ -54,7 +58,10 @@ function twoNodes(t: TestContext) {
   return { nodes: Object.values(nodes), roll, read, requests, messages };
 }
 
-const pieces = Array.from({ length: 12 }, () => `canary${randomBytes(200_000).toString("hex").replace(/.{40}/g, "\n$&")}\n`);
+const pieces = Array.from(
+  { length: 12 },
+  () => `canary${randomBytes(200_000).toString("hex").replace(/.{40}/g, "\n$&")}\n`,
+);
 const text = pieces.join("");
 const large: DesiredFile = { path: table, content: "", digest: contentDigest(text), pieces: () => pieces, ...access };
 const withText = (content: string): DesiredFile => ({ path: small, content, ...access });

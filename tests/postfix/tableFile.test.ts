@@ -49,7 +49,8 @@ async function check(map: object) {
 }
 
 test("a table by its path is the same on the nodes as its text, also across the pieces of a large one", () => {
-  const entries = (entry: (index: number) => string) => Array.from({ length: 30_000 }, (_, index) => entry(index)).join("");
+  const entries = (entry: (index: number) => string) =>
+    Array.from({ length: 30_000 }, (_, index) => entry(index)).join("");
   const cases: [string, Record<string, string>][] = [
     [entries((index) => `üser${index}@example.org\u00A0OK\r\n`), {}],
     [entries((index) => `  user${index} REJECT a\u00A0b\n    c\u00A0d\n`), {}],

@@ -120,7 +120,9 @@ async function readUnitLog({ node: { at, files }, before }: WatchedNode, unit: s
   // Each further attempt to start the unit repeats the same lines.
   const script = `journalctl --sync; journalctl --quiet --output=cat --unit="$1" --since="@$2" | awk '!seen[$0]++'`;
   const argv = ["/bin/sh", "-c", script, "journalctl", unit, before.time];
-  const report = await runCensored(at.target, at.node, { argv, files: filesForCensoring(files) }).catch(() => undefined);
+  const report = await runCensored(at.target, at.node, { argv, files: filesForCensoring(files) }).catch(
+    () => undefined,
+  );
   if (!report) return `it could not be read: run "journalctl -u ${unit}" on ${at.node}`;
   // A daemon may follow the cause with its whole usage text, or precede it with many lines about its start.
   const lines = report.words.trim().split("\n");

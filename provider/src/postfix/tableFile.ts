@@ -35,7 +35,7 @@ function* blocksOf(path: string): Generator<Buffer> {
       throw refusal(path, `has ${found.size} bytes, and the limit is ${maxTableFileBytes >> 20} MiB`);
     handle = openSync(path, "r");
     const block = Buffer.alloc(blockBytes);
-    for (let length; (length = readSync(handle, block)) > 0; ) yield block.subarray(0, length);
+    for (let length; (length = readSync(handle, block)) > 0;) yield block.subarray(0, length);
   } catch (error) {
     throw error instanceof PacemakerError ? error : refusal(path, `cannot be read: ${errorMessage(error)}`);
   } finally {
@@ -55,7 +55,10 @@ function* entriesOf(path: string): Generator<string> {
     } catch {
       // The refusal follows.
     }
-    throw refusal(path, "is neither UTF-8 nor UTF-16 with a byte order mark, or has a NUL character. Save it as UTF-8 text");
+    throw refusal(
+      path,
+      "is neither UTF-8 nor UTF-16 with a byte order mark, or has a NUL character. Save it as UTF-8 text",
+    );
   };
   let rest = "";
   for (const block of blocksOf(path)) {

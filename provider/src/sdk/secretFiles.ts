@@ -26,7 +26,10 @@ export const secretContents: Secrets = () => (name) => name === "content" || und
  *
  * @throws RunError that names the file and the limit.
  */
-export function assertContentSizes(name: string, args: { readonly maps?: unknown; readonly files?: unknown } = {}): void {
+export function assertContentSizes(
+  name: string,
+  args: { readonly maps?: unknown; readonly files?: unknown } = {},
+): void {
   for (const input of ["maps", "files"] as const)
     for (const [key, file] of Object.entries(args[input] ?? {})) {
       const problem = describeOversize((file as { content?: unknown } | undefined)?.content);

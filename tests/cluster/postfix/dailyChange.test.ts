@@ -29,7 +29,9 @@ test(`the daily change of a table (${suite})`, async (t) => {
   };
   const replyTo = async (name: string): Promise<number> => {
     const dialogue = `import smtplib; s = smtplib.SMTP("${lab.floatingAddress}"); s.helo(); s.mail("")`;
-    return Number(await sh(lab, "node-01", `python3 -c '${dialogue}; print(s.rcpt("${name}@dest.test")[0]); s.quit()'`));
+    return Number(
+      await sh(lab, "node-01", `python3 -c '${dialogue}; print(s.rcpt("${name}@dest.test")[0]); s.quit()'`),
+    );
   };
   const lastEntries = () => onEveryNode(lab, "tail -n 1 /etc/postfix/recipients | tr -d '\\n'");
   const project = await makeOne();

@@ -36,7 +36,10 @@ export interface RelayInputs extends MachineInputs {
   readonly submission?: { readonly users: Readonly<Record<string, string>> } | undefined;
   readonly dkim?: DkimDomains | undefined;
   readonly inbound?:
-    Readonly<Record<string, { readonly to: string; readonly recipients: readonly string[] | { readonly path: string } }>> | undefined;
+    | Readonly<
+        Record<string, { readonly to: string; readonly recipients: readonly string[] | { readonly path: string } }>
+      >
+    | undefined;
   readonly transports?: Readonly<Record<string, string>> | undefined;
   readonly postfix?: GivenPostfix | undefined;
   readonly requires?: readonly (string | { readonly unit: string })[] | undefined;

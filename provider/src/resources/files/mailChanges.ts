@@ -34,7 +34,8 @@ export interface MailRollout {
   readonly isServing: (node: FilesNode) => boolean;
   readonly hold: (node: NodeRollout) => Activation["hold"];
   /** The stored inputs, in which a table may have been marked as a secret. */
-  readonly previous: Readonly<Partial<Record<"maps" | "files", Readonly<Record<string, object>> | undefined>>> | undefined;
+  readonly previous:
+    Readonly<Partial<Record<"maps" | "files", Readonly<Record<string, object>> | undefined>>> | undefined;
 }
 
 /** The output of the module rollout.review. */

@@ -149,7 +149,8 @@ export const postfixConfiguration: ResourceType = define<PostfixConfigurationOut
     const expiry = inputs.tls && describeExpiry(normalizePem(inputs.tls.cert), Date.now());
     if (expiry) session.reporter.warnOnce(inputs.resourceId, `the certificate in tls.cert ${expiry}.`);
     if (inputs.service !== undefined) await lookForServingRelay(session, inputs);
-    const isDaily = session.pulumi.engine?.isUpdating() && request.previous && changesOnlyMaps(request.previous, inputs);
+    const isDaily =
+      session.pulumi.engine?.isUpdating() && request.previous && changesOnlyMaps(request.previous, inputs);
     await Promise.all([
       lifecycle.preflight(request),
       isDaily || warnOfMissingPackages(session, inputs.resourceId, instanceOfUnit(inputs.unit)),

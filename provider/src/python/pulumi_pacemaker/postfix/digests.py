@@ -9,7 +9,7 @@ from typing import Dict, Iterator, List, NamedTuple, Optional, Sequence, Set, Tu
 
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.base.opening import NO_USERS, Opened, Refused, Users, describe_users, open_regular, path_for_tools
-from pulumi_pacemaker.base.written import recorded_digest
+from pulumi_pacemaker.base.written import MAX_REREAD_BYTES, recorded_digest
 from pulumi_pacemaker.postfix.planned import logical_lines
 
 BUILT = {"btree": ".db", "cdb": ".cdb", "hash": ".db", "lmdb": ".lmdb"}
