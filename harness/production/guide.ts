@@ -54,20 +54,15 @@ export function programOf(page: string, heading: string): string {
   return /```typescript\n(.*?)```/s.exec(section)![1]!;
 }
 
-/** The guide's section "Monthly updates" links to these commands. */
-function nodeUpdate(): string[] {
-  const section = sectionsOf("docs/operating/routine.md").find(({ heading }) => heading === "Update or reboot a node");
-  assert.ok(section, "docs/operating/routine.md does not say how to update a node");
-  return section.texts;
-}
+/** Makes the commands of a monthly update, which name the first node, apply to this one. */
+export const forNode = (lab: Lab, node: string, block: string): string =>
+  block.replaceAll("192.0.2.11", lab.nodes.find(({ name }) => name === node)!.address);
 
 export type SetUp = "two plain machines" | "fencing";
 
 export class Guide {
   /** The blocks of commands that have not run yet. */
-  readonly blocks = sectionsOf(guidePage).flatMap(({ heading, texts }) =>
-    (heading === "Monthly updates" ? [...nodeUpdate(), ...texts] : texts).map((text) => ({ heading, text })),
-  );
+  readonly blocks = sectionsOf(guidePage).flatMap(({ heading, texts }) => texts.map((text) => ({ heading, text })));
 
   /** The nodes of this set-up. */
   readonly nodes: readonly string[];

@@ -6,7 +6,7 @@ import { underLoad } from "../../../harness/delivery/load";
 import { recipient } from "../../../harness/delivery/stack";
 import { run } from "../../../harness/install";
 import { missingAfter, startRelay } from "../../../harness/mail/relay";
-import { adminHost, monitoringHost, pair, pathOn, runOn } from "../../../harness/production/guide";
+import { adminHost, forNode, monitoringHost, pair, pathOn, runOn } from "../../../harness/production/guide";
 import { awaitAlerts } from "../../../harness/production/observe";
 import { assertAlerts } from "./alerts";
 import {
@@ -82,19 +82,13 @@ for (const suite of onlyOn("bookworm"))
     await t.test("an update moves the stack, and no client sees an error", async () => {
       const active = await activeNode(lab);
       await withoutErrors(async () => {
-        const begin = guide.take("Monthly updates");
-        await guide.run(begin, active);
-        assert.match(
-          await guide.run(
-            begin,
-            pair.find((node) => node !== active),
-          ),
-          new RegExp(`^ *<node name="${active}".*>\n$`),
-        );
-        await guide.follow("Monthly updates", active);
+        const [begin, end] = [guide.take("Monthly updates"), guide.take("Monthly updates")];
+        assert.match(await guide.run(forNode(lab, active, begin)), /is in standby.* \d+ upgraded/s);
+        const other = pair.find((node) => node !== active)!;
+        assert.match(await guide.run(forNode(lab, other, begin)), /no other node is available.*changed\.\n$/);
+        assert.match(await guide.run(forNode(lab, active, end)), /It could take over/);
       });
-      const finish = guide.take("Monthly updates");
-      await eventually("the check to pass", () => guide.run(finish), 120);
+      await eventually("the check to pass", () => guide.run(check), 120);
       assert.notEqual(await activeNode(lab), active);
     });
 

@@ -26,13 +26,16 @@ const advice = `"npx pulumi-pacemaker explain" says how to repair that`;
  */
 export async function readAgreedView(session: NodeClient, kind: DrillKind): Promise<JointView> {
   const { view } = await readJointView(session);
-  if (view.isDecided && view.disagreements.length === 0) return view;
-  const findings = view.disagreements.map(({ subject, kind }) => `${subject} ${predicates[kind]}`);
-  const reason =
-    findings.length > 0
-      ? `the hosts disagree about the cluster: ${findings.join("; ")}`
-      : "the hosts do not form one partition with quorum";
-  throw new PacemakerError("conflict", `cannot run the drill "${kind}": ${reason}. ${advice}. Nothing was done.`);
+  const reason = describeDisagreement(view);
+  if (reason === undefined) return view;
+  throw new PacemakerError("conflict", `cannot run the drill "${kind}": ${reason}. Nothing was done.`);
+}
+
+/** Says why the hosts are not one cluster, and what to do. Returns undefined if they are. */
+export function describeDisagreement({ isDecided, disagreements }: JointView): string | undefined {
+  const findings = disagreements.map(({ subject, kind }) => `${subject} ${predicates[kind]}`);
+  if (findings.length > 0) return `the hosts disagree about the cluster: ${findings.join("; ")}. ${advice}`;
+  return isDecided ? undefined : `the hosts do not form one partition with quorum. ${advice}`;
 }
 
 /** Returns the reason to refuse a drill if a node has the address that Pacemaker has not given it to. */
