@@ -41,6 +41,25 @@ test("a node is taken out for maintenance, and brought back", async (t) => {
     assert.match(await run("unstandby", out), /^0 .* is back/s);
   });
 
+  await t.test("a takeover that fails is undone, and then refused", async () => {
+    const node = otherNodes(lab, await addressNode(lab))[0]!;
+    // Only this node has the folder in which the agent keeps its state.
+    await sh(
+      lab,
+      node,
+      `mkdir /root/job; pcs resource create job ocf:pacemaker:Dummy state=/root/job/state meta resource-stickiness=1000; crm_resource --wait`,
+    );
+    await sh(
+      lab,
+      node,
+      "crm_resource --resource job --locate | grep $(crm_node --name); crm_resource --cleanup; crm_resource --wait",
+    );
+    assert.match(await run("standby", node), /^1 .*no node runs job.* was ended again/s);
+    assert.deepEqual(await inStandby(), []);
+    assert.match(await run("standby", node), /^1 .*no other node would run job.*pcs resource disable job/s);
+    await sh(lab, node, "pcs resource delete job");
+  });
+
   const active = await addressNode(lab);
   const passive = otherNodes(lab, active)[0]!;
   const relay = await startRelay(lab);
@@ -67,7 +86,11 @@ test("a node is taken out for maintenance, and brought back", async (t) => {
     assert.match(await run("standby", active), /^0 .* is empty.* is in standby/s);
     const version = await epoch(lab);
     const message = await handIn(lab, active, recipient);
-    await sh(lab, active, "nft 'add table inet away; add chain inet away out { type filter hook output priority 0; }; add rule inet away out tcp dport 2525 reject with tcp reset'");
+    await sh(
+      lab,
+      active,
+      "nft 'add table inet away; add chain inet away out { type filter hook output priority 0; }; add rule inet away out tcp dport 2525 reject with tcp reset'",
+    );
     assert.match(await run("standby", active), /^0 .* keeps 1 message .*Connection refused.* was already in standby/s);
     await sh(lab, active, "nft delete table inet away");
     assert.match(await run("standby", active), /^0 .* is empty \(1 delivered/s);
@@ -84,19 +107,28 @@ test("a node is taken out for maintenance, and brought back", async (t) => {
     assert.deepEqual(await inStandby(), [active]);
   });
 
-  await t.test("a node is awaited while it is off, and is not ready until it has the files that it has missed", async () => {
-    await stopNode(lab, active);
-    project.writeProgram(relayProgram({ timing, main: { mail_name: "Changed" } }));
-    succeeded(await project.up());
-    const { code, stderr } = await ours(lab, ["unstandby", active, "--seconds", "180"], async (child) => {
-      await new Promise((resolve) => child.stderr!.once("data", resolve));
-      await startNode(lab, active);
-    });
-    console.log(stderr);
-    assert.equal(code, 1);
-    assert.match(stderr, /^Waiting for .* to join.* lacks the current files.*pulumi up --refresh/s);
-    assert.match(await run("standby", passive), /^1 .*no other node would take the mail.* lacks the current files/s);
-    succeeded(await project.up(["--refresh"]));
-    assert.match(await run("unstandby", active), /^0 .* was not in standby\. It could take over/s);
+  await t.test(
+    "a node is awaited while it is off, and is not ready until it has the files that it has missed",
+    async () => {
+      await stopNode(lab, active);
+      project.writeProgram(relayProgram({ timing, main: { mail_name: "Changed" } }));
+      succeeded(await project.up());
+      const { code, stderr } = await ours(lab, ["unstandby", active, "--seconds", "180"], async (child) => {
+        await new Promise((resolve) => child.stderr!.once("data", resolve));
+        await startNode(lab, active);
+      });
+      console.log(stderr);
+      assert.equal(code, 1);
+      assert.match(stderr, /^Waiting for .* to join.* lacks the current files.*pulumi up --refresh/s);
+      assert.match(await run("standby", passive), /^1 .*no other node would take the mail.* lacks the current files/s);
+      succeeded(await project.up(["--refresh"]));
+      assert.match(await run("unstandby", active), /^0 .* was not in standby\. It could take over/s);
+    },
+  );
+
+  await t.test("a stack that an operator has stopped is not waited for", async () => {
+    await sh(lab, active, "pcs resource disable smtp_service-clone --wait=90");
+    assert.deepEqual((await json("standby", active)).mail, []);
+    assert.deepEqual((await json("unstandby", active)).readyFor, []);
   });
 });

@@ -14,8 +14,14 @@ import type { PostfixStack } from "../../postfix/stacks";
 import { stableNodesOf } from "../../remotePostfix/intake";
 import { findNode } from "../../remotePostfix/queues";
 import { describeDisagreement } from "../drill/agreement";
-import { findBrokenNodes, findEnabledStacks, findUnfitNodes, listStackIds } from "./mail";
-import { testActiveNodes, type ServedAddress } from "./mail";
+import {
+  findBrokenNodes,
+  findEnabledStacks,
+  findUnfitNodes,
+  listStackIds,
+  testActiveNodes,
+  type ServedAddress,
+} from "./mail";
 import { endStandby, isInLastingStandby, listAvailableNodes, resolveNode, statusOfNode } from "./node";
 import { diagnoseExclusions, findUnplaced } from "./placement";
 import { findMaintenanceRefusal, listNeededIds, refusalError, withCauses } from "./refusals";
@@ -55,7 +61,9 @@ function waitUntilJoined(session: ClusterWriter, word: string, options: WaitOpti
     if (hasInspected) await forgetDeadHosts(session, options);
     // If no host answers from the start, the connection is wrong or the whole cluster is down.
     const inspection = await inspectCluster(session).catch((error: unknown) => {
-      throw !hasInspected && error instanceof PacemakerError ? refusalError(`bring ${word} back`, error.message) : error;
+      throw !hasInspected && error instanceof PacemakerError
+        ? refusalError(`bring ${word} back`, error.message)
+        : error;
     });
     hasInspected = true;
     const { status, view } = inspection;

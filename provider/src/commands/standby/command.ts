@@ -83,7 +83,9 @@ function formatUnstandby(result: UnstandbyResult): string[] {
 function formatMail({ node, mail, stoppedUnits }: StandbyResult | UnstandbyResult): string[] {
   return [
     ...mail.map((served) => `${served.address} takes mail on ${served.node}.`),
-    ...(stoppedUnits.length > 0 ? [`Stopped ${joinWithAnd(stoppedUnits)}, which ran on ${node} without Pacemaker.`] : []),
+    ...(stoppedUnits.length > 0
+      ? [`Stopped ${joinWithAnd(stoppedUnits)}, which ran on ${node} without Pacemaker.`]
+      : []),
   ];
 }
 

@@ -1,6 +1,5 @@
 /** Finds out where mail is taken, and which nodes would not take it. */
 import type { ClusterReader } from "../../cluster/cibReader";
-import { findDisablingResource } from "../../await/start";
 import { formatDiagnostic, type Diagnostic } from "../../diagnosis/diagnostic";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import { diagnoseNextHops } from "../../diagnosis/nextHops";
@@ -12,6 +11,7 @@ import type { Cib } from "../../model/cib";
 import { findPostfixStacks, findStackMembers, type PostfixStack } from "../../postfix/stacks";
 import { findSmtpTargetsWithPorts, probeSmtp, smtpTargetOf, type SmtpProbe } from "../../remotePostfix/intake";
 import { tryNextHops } from "../../remotePostfix/nextHops";
+import { isSwitchedOff } from "./node";
 
 /** An address, and the node that takes mail at it. */
 export interface ServedAddress {
@@ -30,14 +30,14 @@ export interface Unfitness {
 /** Returns the stacks that should take mail, which are those that nobody has disabled. */
 export function findEnabledStacks(cib: Cib): PostfixStack[] {
   return findPostfixStacks(cib).filter(({ service, addresses }) =>
-    [service, addresses[0]!].every(({ id }) => findDisablingResource(cib, id) === undefined),
+    [service, addresses[0]!].every(({ id }) => !isSwitchedOff(cib, id)),
   );
 }
 
 /** Returns the primitives without which the stack takes no mail. Its addresses come first. */
 export function listStackIds(cib: Cib, { service, addresses }: PostfixStack): string[] {
   const ids = [...addresses.map(({ id }) => id), service.id, ...findStackMembers(cib, [service.id])];
-  return [...new Set(ids)].filter((id) => findDisablingResource(cib, id) === undefined);
+  return [...new Set(ids)].filter((id) => !isSwitchedOff(cib, id));
 }
 
 function describeProbe(probe: SmtpProbe): string | undefined {

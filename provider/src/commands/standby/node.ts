@@ -1,7 +1,9 @@
-/** Finds the node that the command line names, and reads and writes its standby mode. */
+/** Finds the node that the command line names, and reads the state of nodes and resources. */
+import { findDisablingResource } from "../../await/start";
 import type { NodeClient } from "../../cluster/nodes/nodeSet";
 import { transact } from "../../cluster/transaction/transact";
 import type { ClusterWriter } from "../../cluster/transaction/writer";
+import { isDisabled } from "../../marks/staged";
 import type { Cib } from "../../model/cib";
 import { isTrue } from "../../model/placement";
 import { nodeSettings, unconditionalValues } from "../../model/settings";
@@ -36,9 +38,17 @@ export function isInLastingStandby(cib: Cib, node: string): boolean {
 /** Returns the nodes that could run resources now. The CIB counts too, because it may be newer than the status. */
 export function listAvailableNodes({ cib, status }: ClusterView): string[] {
   return status.nodes
-    .filter(({ online, pending, standby, maintenance, unclean }) => online && !(pending || standby || maintenance || unclean))
+    .filter(
+      ({ online, pending, standby, maintenance, unclean }) => online && !(pending || standby || maintenance || unclean),
+    )
     .map(({ name }) => name)
     .filter((node) => !isInLastingStandby(cib, node));
+}
+
+/** Whether an operator has stopped the primitive, also through its group or its clone. */
+export function isSwitchedOff(cib: Cib, id: string): boolean {
+  const clone = cib.clones.get(cib.primitives.get(id)?.parent?.id ?? "");
+  return findDisablingResource(cib, id) !== undefined || (clone !== undefined && isDisabled(clone));
 }
 
 /** Returns the resources that are active on the node. */

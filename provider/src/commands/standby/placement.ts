@@ -29,7 +29,11 @@ export async function findUnplaced(
 }
 
 /** Returns what keeps the resource off the nodes. */
-export function diagnoseExclusions({ evidence }: ClusterInspection, id: string, nodes: readonly string[]): Diagnostic[] {
+export function diagnoseExclusions(
+  { evidence }: ClusterInspection,
+  id: string,
+  nodes: readonly string[],
+): Diagnostic[] {
   return diagnoseOtherNodes(evidence, id)
     .filter(({ node }) => nodes.includes(node))
     .flatMap(({ why }) => why)

@@ -1,5 +1,4 @@
 /** Finds the reasons not to change a node's standby mode. */
-import { findDisablingResource } from "../../await/start";
 import type { ClusterReader } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
 import { joinWithAnd } from "../../diagnosis/causes/evidence";
@@ -13,7 +12,7 @@ import { explainSurvivorQuorumLoss } from "../../model/survivorVotes";
 import type { ClusterView } from "../../remotePostfix/intake";
 import { describeDisagreement } from "../drill/agreement";
 import { findEnabledStacks, findUnfitNodes, listStackIds } from "./mail";
-import { listAvailableNodes, listResourcesOn, statusOfNode } from "./node";
+import { isSwitchedOff, listAvailableNodes, listResourcesOn, statusOfNode } from "./node";
 import { diagnoseExclusions, findUnplaced } from "./placement";
 
 export const refusalError = (what: string, reason: string): PacemakerError =>
@@ -34,7 +33,7 @@ export function listNeededIds({ cib, status }: ClusterView): string[] {
     .filter((primitive) => !isFencingDevice(primitive) && !isPackageAgent(primitive))
     .map(({ id }) => id)
     .filter((id) => status.resources.get(id)?.active && !status.resources.get(id)?.failed)
-    .filter((id) => findDisablingResource(cib, id) === undefined);
+    .filter((id) => !isSwitchedOff(cib, id));
   return [...new Set([...findEnabledStacks(cib).flatMap((stack) => listStackIds(cib, stack)), ...running])];
 }
 

@@ -19,7 +19,10 @@ for unit in corosync $(grep -Eq '^[[:space:]]*model:[[:space:]]*net' $conf && ec
   systemctl is-active --quiet $unit || [ -n "$(systemctl show --property=Job --value $unit)" ] || echo $unit
 done`;
 
-export async function readDaemons({ host, node }: ClusterNode): Promise<{ isShuttingDown: boolean; stopped: string[] }> {
+export async function readDaemons({
+  host,
+  node,
+}: ClusterNode): Promise<{ isShuttingDown: boolean; stopped: string[] }> {
   const { code, stdout, stderr } = await host.exec(["/bin/sh", "-s"], {
     stdin: daemonScript,
     rights: "root",
@@ -39,7 +42,10 @@ export async function readDaemons({ host, node }: ClusterNode): Promise<{ isShut
  * Stops Postfix and the units that it requires on a node in standby, where an upgrade may have started them. Pacemaker
  * would take such a unit for a second copy of the service, and restart both. Returns the stopped units.
  */
-export async function stopStrayUnits(clusterNode: ClusterNode, { cib, status, view }: LiveInspection): Promise<string[]> {
+export async function stopStrayUnits(
+  clusterNode: ClusterNode,
+  { cib, status, view }: LiveInspection,
+): Promise<string[]> {
   const { node } = clusterNode;
   const stacks = findPostfixStacks(cib);
   const held = (view.addressesByNode.get(node) ?? []).filter(({ nic }) => !isUnannounced(nic));
