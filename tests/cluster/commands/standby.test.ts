@@ -5,6 +5,7 @@ import { epoch, succeeded } from "../../../harness/cluster";
 import { checkLine, ours } from "../../../harness/commands/command";
 import { underLoad } from "../../../harness/delivery/load";
 import { recipient } from "../../../harness/delivery/stack";
+import { waitOn } from "../../../harness/machines/observe";
 import { missingAfter, startRelay } from "../../../harness/mail/relay";
 import { addressNode, handIn, otherNodes, sh } from "../../../harness/postfix/stack";
 import { defaultTiming, deployRelay, relayProgram } from "../../../harness/withoutQuorum/stack";
@@ -111,6 +112,7 @@ test("a node is taken out for maintenance, and brought back", async (t) => {
     "a node is awaited while it is off, and is not ready until it has the files that it has missed",
     async () => {
       await stopNode(lab, active);
+      await waitOn(lab, passive, `the loss of ${active}`, "crm_mon -1 | grep -q OFFLINE");
       project.writeProgram(relayProgram({ timing, main: { mail_name: "Changed" } }));
       succeeded(await project.up());
       const { code, stderr } = await ours(lab, ["unstandby", active, "--seconds", "180"], async (child) => {

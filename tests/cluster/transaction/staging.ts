@@ -15,6 +15,8 @@ export interface Staging {
   readonly staged: StagingResult;
   /** For each call of pcs, whether its imports had been done before it began, by the process that it was forked from. */
   readonly calls: ("forked" | "ordinary")[];
+  /** How many processes of cibadmin were started. */
+  readonly cibadminCount: number;
 }
 
 /**
@@ -49,6 +51,11 @@ esac >"$work/pcs"
 : >"$log"
 chmod 755 "$work/pcs"
 mount --bind "$work/pcs" "$pcs"
+mkdir "$work/tools"
+cp /usr/sbin/cibadmin "$work/tools"
+printf '#!/bin/sh\\necho cibadmin >>%s\\nexec %s "$@"\\n' "$log" "$work/tools/cibadmin" >"$work/cibadmin"
+chmod 755 "$work/cibadmin"
+mount --bind "$work/cibadmin" /usr/sbin/cibadmin
 /bin/sh -s
 echo "calls:"
 cat "$log"
@@ -73,9 +80,11 @@ export async function stageOn(
   );
   const [printed = "", calls] = stdout.split("calls:\n");
   if (code !== 0 || calls === undefined) throw new Error(`staging ended with code ${code}: ${stdout}${stderr}`);
+  const lines = calls.split("\n").filter(Boolean);
   return {
     staged: parseStagingOutput(printed + stderr, commands, boundary, node),
-    calls: calls.split("\n").filter(Boolean) as Staging["calls"],
+    calls: lines.filter((line) => line !== "cibadmin") as Staging["calls"],
+    cibadminCount: lines.filter((line) => line === "cibadmin").length,
   };
 }
 

@@ -162,7 +162,8 @@ def delete(cib, xpaths):
     write(cib, etree.tostring(tree, encoding="unicode"))
 
 def is_deletion(argv):
-    return argv[:4] == ["cibadmin", "--delete-all", "--force", "--xpath"]
+    # A plain --delete removes only the first match. It is given a path that ends with an id, which matches once.
+    return argv[:-1] in (["cibadmin", "--delete-all", "--force", "--xpath"], ["cibadmin", "--delete", "--xpath"])
 
 def open_own(path):
     """A client that has given up removes its folder, and any user can then make another one of that name."""
@@ -184,7 +185,7 @@ def stage(folder):
         commands = json.loads(text(work + "/commands.json"))
         for deletes, several in itertools.groupby(commands, is_deletion):
             if deletes:
-                delete(work + "/ahead.xml", [argv[4] for argv in several])
+                delete(work + "/ahead.xml", [argv[-1] for argv in several])
             elif any(run(script, work + "/ahead.xml", argv) != 0 for argv in several):
                 return
         # What is right is known when the difference is; what is wrong is looked at again, by whoever asked.
