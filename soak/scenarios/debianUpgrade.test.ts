@@ -10,7 +10,7 @@ import { oursIn } from "../../harness/commands/command";
 import { describeLoad, startLoad, summarize } from "../../harness/delivery/load";
 import { recipient, relayingParameters } from "../../harness/delivery/stack";
 import { ignoreHostLoad } from "../../harness/intake/stack";
-import { waitOn, waitSettled } from "../../harness/machines/observe";
+import { waitOn } from "../../harness/machines/observe";
 import { update } from "../../harness/machines/project";
 import { missingAfter, startRelay } from "../../harness/mail/relay";
 import { REPO } from "../../harness/places";
@@ -20,7 +20,17 @@ import { startNode, stopNode, type Lab } from "../../lab";
 
 const page = readFileSync(join(REPO, "docs/operating/debian-upgrade.md"), "utf8");
 const blocks = page.replace("full-upgrade", "$& --yes").match(/(^ {4}.*\n)+/gm)!;
-const [begin, leave = "", upgrade = "", rename = "", rejoin = "", converge = "", finish = "", drill = ""] = blocks;
+const [
+  begin,
+  takeOut = "",
+  leave = "",
+  upgrade = "",
+  rename = "",
+  rejoin = "",
+  converge = "",
+  finish = "",
+  drill = "",
+] = blocks;
 
 async function inProject(project: Project, block: string) {
   for (const line of block.trim().split("\n")) {
@@ -60,7 +70,7 @@ async function printJournals(lab: Lab, since: number) {
 
 for (const standby of ["cold", "hot"])
   test(`from Debian 12 to 13 in ${standby} standby`, async (t) => {
-    assert.equal(blocks.length, 8);
+    assert.equal(blocks.length, 9);
     const lab = await freshMachines(t, "bookworm", "bare", 3);
     const relay = await startRelay(lab);
     t.after(() => relay.stop());
@@ -110,11 +120,11 @@ for (const standby of ["cold", "hot"])
       await offerRelease(lab, node, "trixie");
       await step(`the upgrade of ${node}, which is active`, async () => {
         await moveTo(node);
+        await inProject(project, takeOut.replace("NODE", node));
         for (const block of [leave, upgrade, rename]) await runOn(lab, node, block);
         await stopNode(lab, node);
         await startNode(lab, node);
-        await waitSettled(lab, [node]);
-        await runOn(lab, node, rejoin);
+        await inProject(project, rejoin.replace("NODE", node));
         assert.match(await runOn(lab, node, "pacemakerd --version; pcs --version"), /^Pacemaker 3\.[^]*^0\.12/m);
       });
       const isLast = node === nodes.at(-1);

@@ -16,7 +16,7 @@ import { clusterNodes, deviceNode, otherNode, query, waitOn, waitRedundant } fro
 import { openMachines, update } from "../../harness/machines/project";
 import { missingAfter, startRelay } from "../../harness/mail/relay";
 import { rejoin } from "../../harness/production/cluster";
-import { runOn } from "../../harness/production/guide";
+import { forNode, runOn } from "../../harness/production/guide";
 import { labDown, rebuildMachine, replaceSecondDisk, resetsOf, startNode, stopNode } from "../../lab";
 import { waitUntil } from "../../lab/wait";
 import { cutCorosync, cutReplication } from "../machines/faults";
@@ -106,12 +106,12 @@ test(`the routine of examples/replicated-mail (${suite})`, async (t) => {
   await step("the monthly update leaves each node its third vote", async (active, passive) => {
     for (const node of [passive, active]) {
       await awaitOk();
-      await runOn(lab, node, updateBlock(0));
+      await onAdminHost(project, forNode(lab, node, updateBlock(0)));
       assert.match(await query(lab, node, "crm_standby --query"), /value=on/);
       // The lab has no newer package. This runs the same scripts as an upgrade does.
       await runOn(lab, node, "dpkg-reconfigure corosync-qdevice; ! systemctl is-active corosync-qdevice");
-      await runOn(lab, node, updateBlock(1));
-      await waitOn(lab, node, "the third vote", "corosync-quorumtool -s | grep -q '^Total votes: *3'");
+      await onAdminHost(project, forNode(lab, node, updateBlock(1)));
+      assert.match(await query(lab, node, "corosync-quorumtool -s"), /^Total votes: *3/m);
     }
     await awaitOk();
     await runOn(lab, deviceNode, "apt-get update && apt-get upgrade --yes; dpkg-reconfigure corosync-qnetd");

@@ -12,6 +12,7 @@ import { lintCommand } from "./lintCommand";
 import { previewCommand } from "./preview/command";
 import { queuesCommand } from "./queues";
 import { addSshConfigPlaceholder } from "./sshConfig/option";
+import { standbyCommand, unstandbyCommand } from "./standby/command";
 import { statusCommand } from "./status/command";
 import { UsageError } from "./usage";
 import { type Pool, createPool } from "../ssh/pool";
@@ -26,6 +27,8 @@ const commands: Readonly<Record<string, Command>> = {
   lint: lintCommand,
   adopt: adoptCommand,
   queues: queuesCommand,
+  standby: standbyCommand,
+  unstandby: unstandbyCommand,
   drill: drillCommand,
   "host-keys": hostKeysCommand,
 };

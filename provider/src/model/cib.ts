@@ -341,10 +341,10 @@ export function withLaterGroupMembers(cib: Cib, id: string): readonly string[] {
 
 /**
  * Whether a constraint, tag, ACL permission or other element may refer to the object `id`. Any second attribute with
- * that value counts, so false positives are possible.
+ * that value counts, so false positives are possible. A `value` does not: the mark of a stop has the resource's own id.
  */
 export function mayBeReferenced({ text }: Cib, id: string): boolean {
-  return text.split(`="${id}"`).length > 2;
+  return text.split(`="${id}"`).length - text.split(` value="${id}"`).length > 1;
 }
 
 /** Compares two versions of one cluster's CIB. The result is negative if `a` is older than `b`. */

@@ -17,6 +17,7 @@ import {
   type PcsCommand,
 } from "../pcs/commands";
 import { isFencingDevice, mayBeReferenced, elementNameOf, type Cib, type Clone, type Group } from "./cib";
+import { nodesDefinedBy } from "./nodeNames";
 import { renderXml } from "./xml";
 
 /** Returns the commands that delete a group and keep its members as standalone resources. */
@@ -54,7 +55,11 @@ export function uncloneCommands(cib: Cib, clone: Clone): PcsCommand[] {
 export function deletePrimitiveCommand(cib: Cib, id: string): PcsCommand {
   const primitive = cib.primitives.get(id);
   // A fencing level lists its devices in one comma-separated attribute, where `mayBeReferenced` cannot find the id.
-  return primitive?.isAlone && !isFencingDevice(primitive) && !mayBeReferenced(cib, id)
+  // pcs also removes what refers to the remote node that a primitive defines.
+  return primitive?.isAlone &&
+    !isFencingDevice(primitive) &&
+    nodesDefinedBy(primitive).length === 0 &&
+    !mayBeReferenced(cib, id)
     ? deleteUnreferencedPrimitive(id)
     : deleteResource(id);
 }

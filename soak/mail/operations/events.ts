@@ -1,8 +1,7 @@
 /** The routine steps of the manual, and the outages of the parts that the guide lists. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { waitOn } from "../../../harness/machines/observe";
 import { startRelay } from "../../../harness/mail/relay";
-import { adminHost, nodes, offerNodePackages, pathOn, runOn } from "../../../harness/production/guide";
+import { adminHost, forNode, nodes, offerNodePackages, pathOn, runOn } from "../../../harness/production/guide";
 import type { Random } from "../../../harness/random";
 import { cutNode, healNode, rebuildMachine } from "../../../lab";
 import { capture } from "../../../lab/command";
@@ -34,13 +33,13 @@ export const steps: Readonly<Record<string, Step>> = {
 
   async "a monthly update with a reboot"(site, node) {
     const { lab, guide, bmcs } = site;
-    // An operator does not wait for an hour, which is the default of pcs.
-    const [begin, end = ""] = guide.section("Monthly updates").map((text) => text.replace("--wait", "--wait=90"));
-    await guide.run(`${begin}test $? = 0`, node);
+    const [begin, end = ""] = guide
+      .section("Monthly updates")
+      .map((text) => forNode(lab, node, text).replace(/standby \S+/, "$& --seconds 180"));
+    await guide.run(`${begin}test $? = 0`);
     await shutDown(site, node);
     await bmcs.power.on(node);
-    await waitOn(lab, node, "Pacemaker", "crm_node --name");
-    await guide.run(end, node);
+    await guide.run(end);
   },
 
   "a drill": ({ guide }, _, random) =>

@@ -93,6 +93,13 @@ test("each command works in the folder of a project", async (t) => {
     assert.match(await run("queues"), new RegExp(`^${passive} +stopped +0 +0 +0 +1 `, "m"));
     assert.equal(await run("queues", "--drain", passive), `${passive}: 1 delivered, 0 left.\n`);
   });
+  const passive = lab.nodes.find(({ name }) => name !== node)!.name;
+  await command("standby", async () => {
+    assert.match(await run("standby", passive), new RegExp(`takes mail on ${node}.*${passive} is in standby`, "s"));
+  });
+  await command("unstandby", async () => {
+    assert.match(await run("unstandby", passive), new RegExp(`${passive} is back. It could take over`));
+  });
   await command("drill", async () => {
     const { from, to } = JSON.parse(await run("drill", "--json"));
     assert.equal(from, node);
