@@ -18,6 +18,8 @@ const commands: Readonly<Record<string, () => Command>> = {
   adopt: () => (require("./adopt") as typeof import("./adopt")).adoptCommand,
   queues: () => (require("./queues/command") as typeof import("./queues/command")).queuesCommand,
   trace: () => (require("./trace/command") as typeof import("./trace/command")).traceCommand,
+  standby: () => (require("./standby/command") as typeof import("./standby/command")).standbyCommand,
+  unstandby: () => (require("./standby/command") as typeof import("./standby/command")).unstandbyCommand,
   drill: () => (require("./drill/command") as typeof import("./drill/command")).drillCommand,
   "host-keys": () => (require("./hostKeys") as typeof import("./hostKeys")).hostKeysCommand,
 };
