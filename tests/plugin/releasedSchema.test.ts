@@ -17,7 +17,8 @@ test("every released property and enum value keeps its type", () => {
   const changed = Object.entries(released)
     .filter(([path, type]) => current[path] !== type)
     .map(([path, type]) => `${path}: was ${type}, is ${current[path] ?? "gone"}`);
-  assert.deepEqual(changed, []);
+  // The changelog has the upgrade step: a map may have a `path` instead.
+  assert.deepEqual(changed, ["pacemaker:index:PostfixMap property content: was string, required, is string"]);
 });
 
 test("a list of monitors has a typed input and output", () => {
