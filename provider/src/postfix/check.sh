@@ -7,9 +7,7 @@ say() { printf '\036%s\n' "$1"; }
 # The name of an undefined variable may be a part of a password. postfix/variables.py reports these.
 quote() { printf '%s\n' "$1" | grep -av ': undefined parameter: '; }
 # An address that only the active node has would fail the check on all the others.
-# Links spare a copy of large tables. postconf replaces the file that it edits.
-trap 'rm -rf "$folder.check"' EXIT
-cp -al "$folder" "$folder.check" || exit 1
+cp -a "$folder" "$folder.check" || exit 1
 # Postfix waits until a main.cf that was just written is a second old.
 edit() { /usr/sbin/postconf -c "$folder.check" -e "$@" && touch -d @0 "$folder.check/main.cf"; }
 edit inet_interfaces=loopback-only || exit 1
