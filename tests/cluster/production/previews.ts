@@ -10,7 +10,7 @@ export const set = (key: string, value: string) => ["set", "--plaintext", "--pat
 export const host = (index: number) => `pacemaker:connection.hosts[${index}]`;
 
 export const changesNodes = /mail .*it changes the nodes.*In total: \d+ not simulated/s;
-export const changesFiles = /smtp_postfix .*it manages files/s;
+export const changesFiles = /smtp_postfix +(changed|created)\n +(parameter|file) /;
 export const restartsAddress = /smtp_ip +changed; (restarts|moves)/;
 
 /** The keys that both examples have. */
