@@ -99,7 +99,10 @@ test("reports an invalid command line without contacting any host", async () => 
   const see = "\nSee: pulumi-pacemaker --help\n";
   const wanted = 'must be a hostname, an IPv4 or an IPv6 address, such as "192.0.2.11"';
   const table: [string[], string][] = [
-    [[], "a command is missing: status, explain, graph, preview, lint, adopt, queues, drill or host-keys"],
+    [
+      [],
+      "a command is missing: status, explain, graph, preview, lint, adopt, queues, trace, standby, unstandby, drill or host-keys",
+    ],
     [["host-key", "a"], 'unknown command "host-key"'],
     [["host-keys"], "host-keys needs at least one HOST"],
     [["host-keys", "root@a"], `root@a: ${wanted}; put the user name in \`user\``],
