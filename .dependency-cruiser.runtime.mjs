@@ -9,7 +9,7 @@ export default {
       "A program loads the classes, which must not load zod, ssh2 or the handlers.",
       { path: sources(["index.ts"]) },
       {
-        path: `node_modules/(zod|ssh2|saxes)/|${sources(["ssh/", "cluster/", "lifecycle/", "handlers/"])}`,
+        path: `node_modules/(zod|ssh2|saxes)/|${sources(["ssh/", "pacemaker/(cib|nodes|systemd|transaction)/", "engine/(lifecycle|handlers)/"])}`,
         reachable: true,
       },
     ),
@@ -22,8 +22,8 @@ export default {
     forbid(
       "pulumi-only-at-the-edge",
       "The handlers must also run in the CLI and in tests, without Pulumi's SDK.",
-      { pathNot: sources(["sdk/", "plugin/"]) },
-      { path: "node_modules/@pulumi/" },
+      { path: sources(["provider.ts", "cli/main.ts"]) },
+      { path: "node_modules/@pulumi/", reachable: true },
     ),
   ],
   options: {

@@ -29,7 +29,7 @@ export default tseslint.config(
   prettier,
   { rules: { "no-restricted-syntax": ["error", spreadLiteral] } },
   {
-    files: ["provider/src/{handlers,lifecycle,preview,resources}/**"],
+    files: ["provider/src/{engine,resources,machines,mail}/**"],
     rules: {
       "no-restricted-syntax": [
         "error",
@@ -46,7 +46,7 @@ export default tseslint.config(
   // These scenarios are the long runs of two subjects in tests/, whose recordings and measuring program they use.
   importsOnlyHarness("soak", {
     files: ["soak/scenarios/{adoptRoundTrip,transportFaults}.test.ts"],
-    except: ["tests/model/fixtures", "tests/cluster/transport/faults"],
+    except: ["tests/pacemaker/model/fixtures", "tests/cluster/transport/faults"],
   }),
   { files: ["**/*.mjs"], languageOptions: { globals: { process: "readonly", console: "readonly" } } },
   {
@@ -54,8 +54,8 @@ export default tseslint.config(
     // These files hold the only module state: caches of pure functions, and the declarations in a program's own process.
     ignores: [
       "provider/src/common/nodeScripts.ts",
-      "provider/src/model/{settings,xml}.ts",
-      "provider/src/sdk/{collectManifest,reference,registration}.ts",
+      "provider/src/pacemaker/model/{settings,xml}.ts",
+      "provider/src/engine/sdk/{collectManifest,reference,registration}.ts",
     ],
     plugins: { local },
     rules: { "local/no-module-state": "error" },

@@ -45,7 +45,7 @@ export interface BenchOptions {
   /** What the part "two-nodes" measures. */
   faults: readonly TwoNodeFault[];
   sides: readonly TwoNodeSide[];
-  /** With this, our side has the times that model/timing.ts derives, in place of those of the guide. */
+  /** With this, our side has the times that pacemaker/model/timing.ts derives, in place of those of the guide. */
   toleratedPauseMs: number | undefined;
   /** The family of the floating address in the part "two-nodes", and whether keepalived has short times there. */
   family: Family;

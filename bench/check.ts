@@ -44,7 +44,11 @@ export async function prepareChecks(lab: Lab, cleanUp: (() => void)[]): Promise<
   };
   const { dir: cwd, env } = project;
   const time = async (name: CheckName): Promise<number> => {
-    const argv = [process.execPath, join(cwd, "node_modules/pulumi-pacemaker/dist/commands/main.js"), ...argsOf[name]];
+    const argv = [
+      process.execPath,
+      join(cwd, "node_modules/pulumi-pacemaker/bin/pulumi-pacemaker.js"),
+      ...argsOf[name],
+    ];
     return succeeded(await runInLab(lab, argv, { cwd, env, timeoutSeconds: 120 })).seconds;
   };
   let isDeployed = false;

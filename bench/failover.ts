@@ -1,7 +1,7 @@
 /** Failovers of an SmtpStack, as `npx pulumi-pacemaker drill` makes and measures them. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { labReset, type Lab } from "../lab";
-import type { DrillKind } from "../provider/src/commands/drill/report";
+import type { DrillKind } from "../provider/src/cli/drill/report";
 import { withOnly } from "../harness/cluster/stack";
 import { ours } from "../harness/commands/command";
 import { runInterleaved, type Figures, type Benchmark } from "./measure";

@@ -1,5 +1,5 @@
 /** The outages that the part "drill" measures: the names of their figures, and their table. */
-import type { DrillKind } from "../provider/src/commands/drill/report";
+import type { DrillKind } from "../provider/src/cli/drill/report";
 import { shown, type Figures } from "./measure";
 
 /** The stacks, by the name that their figures have. */

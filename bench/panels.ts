@@ -1,5 +1,5 @@
 /** What the picture shows. */
-import { drillKinds } from "../provider/src/commands/drill/report";
+import { drillKinds } from "../provider/src/cli/drill/report";
 import type { Panel } from "./chart";
 import type { Figures } from "./measure";
 import { columns, outageFigure } from "./outages";

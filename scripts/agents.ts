@@ -8,10 +8,10 @@ import { format, resolveConfig } from "prettier";
 import { ensureBase } from "../lab/base";
 import { capture } from "../lab/command";
 import type { Suite } from "../lab/plan";
-import { parseAgentMetadata } from "../provider/src/model/metadata";
-import { child, children, parseXml } from "../provider/src/model/xml";
+import { parseAgentMetadata } from "../provider/src/pacemaker/model/metadata";
+import { child, children, parseXml } from "../provider/src/pacemaker/model/xml";
 
-const path = join(__dirname, "../provider/src/sdk/agentOptions.ts");
+const path = join(__dirname, "../provider/src/resources/primitive/agentOptions.ts");
 const suites = ["bookworm", "trixie"] as const satisfies readonly Suite[];
 
 /** What one version of an agent says of a parameter. */

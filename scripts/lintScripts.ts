@@ -17,17 +17,17 @@ const linters: CondaEnvironment = {
 const exempt = [
   "lab/recipe/customize.sh",
   "lab/recipe/essential.sh",
-  "provider/src/files/node.py",
-  "provider/src/lint/collect/batch.py",
-  "provider/src/preflight/echo.py",
-  "provider/src/preview/shadow/transition.py",
-  "provider/src/cluster/transaction/runner.py",
-  "provider/src/postfix/check.sh",
-  "provider/src/postfix/dialogue.py",
+  "provider/src/engine/files/node.py",
+  "provider/src/inspect/lint/collect/batch.py",
+  "provider/src/inspect/preflight/echo.py",
+  "provider/src/engine/preview/shadow/transition.py",
+  "provider/src/pacemaker/transaction/runner.py",
+  "provider/src/mail/configuration/model/check.sh",
+  "provider/src/mail/intake/model/dialogue.py",
   "provider/src/ssh/session.py",
 ];
 
-const pythonRoot = "provider/src/python";
+const pythonRoot = "provider/src/node";
 
 /** The layers of the Python package, from the bottom up. Each may import only those of the rows before its own. */
 const layers = [
@@ -89,11 +89,11 @@ async function main(): Promise<void> {
   }
   // Outside of the package, the names of the files are not unique.
   const groupOf = (file: string): string =>
-    [pythonRoot, "tests/python"].find((root) => file.startsWith(root)) ?? dirname(file);
+    [pythonRoot, "tests/node"].find((root) => file.startsWith(root)) ?? dirname(file);
   for (const group of new Set(python.map(groupOf)))
     run(
       "mypy",
-      group === "tests/python" ? ["--allow-untyped-defs", "--allow-untyped-calls"] : [],
+      group === "tests/node" ? ["--allow-untyped-defs", "--allow-untyped-calls"] : [],
       python.filter((file) => groupOf(file) === group),
     );
   run("shellcheck", [], filesMatching("*.sh"));

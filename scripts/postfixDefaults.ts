@@ -3,9 +3,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ensureBase } from "../lab/base";
 import { capture } from "../lab/command";
-import { isInternalParameter } from "../provider/src/postfix/versionDefaults";
+import { isInternalParameter } from "../provider/src/mail/comparison/model/versionDefaults";
 
-const folder = join(__dirname, "../provider/src/adopt/postfix/nodeDefaults");
+const folder = join(__dirname, "../provider/src/cli/adopt/postfix/nodeDefaults");
 
 /** The lab's base stays as it is. Without a configuration, postconf adds no parameters for the services of master.cf. */
 const script = `mount --bind "$1" "$1" && mount -o remount,bind,ro "$1" && mount -t tmpfs tmpfs "$1/etc/postfix" &&

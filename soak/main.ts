@@ -14,7 +14,7 @@ import {
   type Suite,
 } from "../lab";
 import { endRunning } from "../harness/cluster/pulumi";
-import { formatTable } from "../provider/src/commands/format/table";
+import { formatTable } from "../provider/src/cli/format/table";
 import { parseArguments, usage, type SoakOptions } from "./arguments";
 import { chaos } from "./chaos/run";
 import { corosyncRounds } from "./corosync/run";

@@ -11,7 +11,7 @@ import {
   withEnvironmentOptions,
   isUpdateWithPreview,
   requestsReplacement,
-} from "../provider/src/pulumi/cliArgs";
+} from "../provider/src/engine/pulumi/cliArgs";
 
 const urn = "urn:pulumi:test::infra::pacemaker:index:SmtpStack$pulumi-nodejs:dynamic/pacemaker:FloatingIp::smtp_ip";
 

@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import test, { after } from "node:test";
-import { readPsField } from "../provider/src/pulumi/processTree";
+import { readPsField } from "../provider/src/engine/pulumi/processTree";
 
 const folder = mkdtempSync(join(tmpdir(), "pacemaker-engine-"));
 after(() => rmSync(folder, { recursive: true }));
@@ -39,8 +39,8 @@ function detectedRun(between: string[][], [script = "", ...words]: string[], env
   const path = written(
     script,
     `require(${JSON.stringify(require.resolve("tsx/cjs"))});
-const engine = require(${JSON.stringify(require.resolve("../provider/src/pulumi/engine"))});
-const { PulumiHost } = require(${JSON.stringify(require.resolve("../provider/src/pulumi/host"))});
+const engine = require(${JSON.stringify(require.resolve("../provider/src/engine/pulumi/engine"))});
+const { PulumiHost } = require(${JSON.stringify(require.resolve("../provider/src/engine/pulumi/host"))});
 const host = new PulumiHost(engine.connectEngine());
 console.log(JSON.stringify({ address: engine.engineAddress(), isPreview: host.isPreviewCommand(), asksAboutAll: host.checksAllResources() }));`,
   );

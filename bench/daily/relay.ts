@@ -140,7 +140,7 @@ export class DailyRelay {
 
   /** Runs `pulumi-pacemaker` in the project's folder. The caller judges the exit code. */
   command(args: readonly string[]): Promise<Measured> {
-    const main = join(this.project.dir, "node_modules/pulumi-pacemaker/dist/commands/main.js");
+    const main = join(this.project.dir, "node_modules/pulumi-pacemaker/bin/pulumi-pacemaker.js");
     return this.run([process.execPath, main, ...args]);
   }
 

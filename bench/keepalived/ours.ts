@@ -8,7 +8,7 @@ import { awaitNetworkFault } from "../../harness/network/stack";
 import { addressNode, otherNodes, sh } from "../../harness/postfix/stack";
 import type { Standby } from "../../harness/postfix/standby";
 import { waitOnline, type Lab } from "../../lab";
-import { healthCheckDefaults } from "../../provider/src/model/healthCheck";
+import { healthCheckDefaults } from "../../provider/src/pacemaker/model/healthCheck";
 import { awaitEndOfCheck } from "../intake";
 import { likeKeepalived, type ContenderName } from "../keepalivedFigures";
 import type { BenchProject } from "../project";

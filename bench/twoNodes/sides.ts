@@ -7,7 +7,7 @@ import { Faults } from "../../harness/withoutQuorum/faults";
 import { defaultTiming } from "../../harness/withoutQuorum/stack";
 import { waitOnline, type Lab } from "../../lab";
 import { viewFrom } from "../../lab/health";
-import { timingOf } from "../../provider/src/model/timing";
+import { timingOf } from "../../provider/src/pacemaker/model/timing";
 import type { Contender } from "../keepalived/contender";
 import { pacemakerContender } from "../keepalived/ours";
 import { installKeepalived, keepalivedContender, type Timing } from "../keepalived/vrrp";

@@ -27,7 +27,7 @@ export function linkDependencies(folder: string): string {
  */
 export function copyModules(folder: string, checkout = REPO): string {
   const copy = join(linkDependencies(folder), provider);
-  const parts = ["package.json", "dist", "schema.json", "plugin", plugin];
+  const parts = ["package.json", "bin", "dist", "schema.json", "plugin", plugin];
   for (const part of parts) cpSync(join(checkout, part), join(copy, part), { recursive: true });
   return copy;
 }

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Lab } from "../../lab";
-import type { DryRunReport } from "../../provider/src/commands/preview/report";
+import type { DryRunReport } from "../../provider/src/cli/preview/report";
 import { configuration, epoch, makeProject, succeeded, type Project } from "../cluster";
 import { runInLab } from "../cluster/pulumi";
 import { oursIn } from "./command";

@@ -1,6 +1,6 @@
 /** The nodes of a generated cluster. They answer from memory, and refuse every command that they do not know. */
-import type { JobResults } from "../../provider/src/lint/collect/probe";
-import type { OpenHost } from "../../provider/src/cluster/nodes/nodeSet";
+import type { JobResults } from "../../provider/src/inspect/lint/collect/probe";
+import type { OpenHost } from "../../provider/src/pacemaker/nodes/nodeSet";
 import type { GeneratedCluster } from "./cluster";
 import { postfixSetup } from "./postfixSetup";
 import { nodeNames } from "./services";

@@ -1,5 +1,5 @@
 /** What a node without Postfix's tools answers to the comparison of Postfix. */
-import type { PostfixSetup } from "../../provider/src/postfix/sync";
+import type { PostfixSetup } from "../../provider/src/mail/comparison/model/sync";
 
 export function postfixSetup(parts: Partial<PostfixSetup> = {}): PostfixSetup {
   return {

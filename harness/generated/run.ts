@@ -1,5 +1,5 @@
 /** Runs a command of `pulumi-pacemaker` in this process, against a generated cluster. */
-import { run } from "../../provider/src/commands/run";
+import { run } from "../../provider/src/cli/run";
 import { generateCluster } from "./cluster";
 import { generatedNodes } from "./nodes";
 import { nodeNames } from "./services";

@@ -1,6 +1,6 @@
 /** The resources and constraints of a generated cluster: one set of services, repeated. */
-import { desiredStandbyConstraints } from "../../provider/src/model/hotStandby";
-import { hotStandbyMeta } from "../../provider/src/postfix/hotStandby";
+import { desiredStandbyConstraints } from "../../provider/src/pacemaker/model/hotStandby";
+import { hotStandbyMeta } from "../../provider/src/mail/model/listening";
 import { tag, type Values } from "./xml";
 
 export const nodeNames = ["node-01", "node-02", "node-03"] as const;

@@ -10,7 +10,7 @@ import {
   withPrefix,
   type Family,
 } from "../../lab/serviceNetwork";
-import type { NetworkFault, NetworkReport } from "../../provider/src/postfix/network";
+import type { NetworkFault, NetworkReport } from "../../provider/src/mail/intake/model/network";
 import { eventually, remembered, whereAre } from "../cluster";
 import { deliveryInputs } from "../delivery/stack";
 import { results, sh } from "../postfix/stack";

@@ -24,7 +24,7 @@ export function findInstalls(
   machine: TestMachine,
 ): string[] {
   const bases = cluster.length > 0 ? suites.filter((suite) => !existsSync(basePath(suite))) : [];
-  const usesPython36 = system.some((file) => file.startsWith("tests/python/"));
+  const usesPython36 = system.some((file) => file.startsWith("tests/node/"));
   return [
     ...(system.length > 0 && machine.canInstall && !hasOpenSsh(machine) ? ["OpenSSH, with apt-get"] : []),
     ...(usesPython36 && willInstallPython36() ? [`Python 3.6 from conda-forge, into ${cacheRoot()}`] : []),

@@ -25,19 +25,19 @@ export const STANDARD_CLUSTER_TESTS: readonly string[] = [
 /** The path prefixes of what `npm test` runs beside the unit tests: quick system tests, and one SmtpStack on a lab. */
 export const FIRST_VISIT: readonly string[] = [
   "tests/cluster/smtp-stack.test.ts",
-  "tests/drbd/",
+  "tests/machines/replicatedDisk/",
   "tests/engine.",
   "tests/examples/smtpStack.",
-  "tests/fencing/",
-  "tests/files/",
-  "tests/lint/",
-  "tests/outcome/",
-  "tests/python/pytest.",
+  "tests/machines/fencing/",
+  "tests/engine/files/",
+  "tests/inspect/lint/",
+  "tests/inspect/outcome/",
+  "tests/node/pytest.",
   "tests/resources/",
   "tests/ssh/hostKeys.",
   "tests/ssh/rights.",
   "tests/ssh/sshd.",
-  "tests/transaction/",
+  "tests/pacemaker/transaction/",
 ];
 
 /** The folders with the longest files. They start first, so that no lane is left alone with a long file at the end. */

@@ -1,12 +1,12 @@
 // A process that changes a cluster as a stack does: one line of JSON in for each change, one out. It ends with its stdin.
 import { createInterface } from "node:readline";
-import { transact } from "../../provider/src/cluster/transaction/transact";
+import { transact } from "../../provider/src/pacemaker/transaction/transact";
 import type { Connection } from "../../provider/src/common/connection";
 import { PacemakerError } from "../../provider/src/common/errors";
-import type { Cib } from "../../provider/src/model/cib";
-import { addToGroup, createPrimitive, setMeta, type PcsCommand } from "../../provider/src/pcs/commands";
-import { resourceTypes } from "../../provider/src/resources/registry";
-import { Deployment } from "../../provider/src/lifecycle/deployment";
+import type { Cib } from "../../provider/src/pacemaker/model/cib";
+import { addToGroup, createPrimitive, setMeta, type PcsCommand } from "../../provider/src/pacemaker/pcs/commands";
+import { resourceTypes } from "../../provider/src/registry";
+import { Deployment } from "../../provider/src/engine/lifecycle/deployment";
 import { createPool } from "../../provider/src/ssh/pool";
 import type { Change, Verdict } from "./writers";
 

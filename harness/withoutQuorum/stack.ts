@@ -2,7 +2,7 @@
 import type { TestContext } from "node:test";
 import type { Lab, Suite } from "../../lab";
 import { addServiceNetwork, serviceFloatingAddress } from "../../lab/serviceNetwork";
-import { defaultToleratedPauseMs, timingOf, type TimingInputs } from "../../provider/src/model/timing";
+import { defaultToleratedPauseMs, timingOf, type TimingInputs } from "../../provider/src/pacemaker/model/timing";
 import { freshMachines, makeProject, oneSuite, succeeded, type Project } from "../cluster";
 import { deliveryInputs } from "../delivery/stack";
 import { everywhere, waitForResults } from "../postfix/stack";

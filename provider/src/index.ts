@@ -1,4 +1,4 @@
-export { MailRelay } from "./sdk/components/mailRelay";
+export { MailRelay } from "./mail/relay/mailRelay";
 export type {
   DkimDomainArgs,
   DnsRecord,
@@ -8,15 +8,15 @@ export type {
   RelayConnectionArgs,
   SmarthostArgs,
   SubmissionArgs,
-} from "./sdk/components/relayArgs";
-export { SmtpStack } from "./sdk/components/smtpStack";
+} from "./mail/relay/relayArgs";
+export { SmtpStack } from "./mail/stack/smtpStack";
 export type {
   HealthCheckArgs,
   RequiredServiceArgs,
   SmtpStackArgs,
   SmtpStackMember,
   SpoolArgs,
-} from "./sdk/components/stackArgs";
+} from "./mail/stack/stackArgs";
 export { type Connection } from "./common/connection";
 export { type ErrorKind } from "./common/errors";
 export {
@@ -28,8 +28,8 @@ export {
   type TimeoutsArgs,
   type Verify,
   type VerifyArgs,
-} from "./sdk/args";
-export { type Disruption, type GateArgs, type SurvivalArgs } from "./sdk/disruption";
+} from "./engine/sdk/args";
+export { type Disruption, type GateArgs, type SurvivalArgs } from "./engine/sdk/disruption";
 export {
   Cluster,
   type ClusterArgs,
@@ -41,29 +41,29 @@ export {
   type AllowedSenderArgs,
   type WatchdogArgs,
   type TransportArgs,
-} from "./sdk/cluster";
-export { ClusterProperties, type ClusterPropertiesArgs } from "./sdk/clusterProperties";
-export { type ConnectionArgs, type HostKeys } from "./sdk/connection";
-export { Clone, type CloneArgs } from "./sdk/clone";
-export { OperationDefaults, ResourceDefaults, type DefaultsArgs } from "./sdk/defaults";
-export { ColocationConstraint, type ColocationConstraintArgs } from "./sdk/colocationConstraint";
-export { LocationConstraint, type LocationConstraintArgs } from "./sdk/locationConstraint";
-export { OrderConstraint, type OrderConstraintArgs } from "./sdk/orderConstraint";
-export { TicketConstraint, type TicketConstraintArgs } from "./sdk/ticketConstraint";
-export { type ResourceReference } from "./sdk/reference";
-export { type ResourceRole, type ResourceSetArgs } from "./sdk/constraint";
-export { type AfterArgs, type NodeScoreArgs, type PlacementArgs, type WithArgs } from "./sdk/placementArgs";
-export { FloatingIp, type FloatingIpArgs } from "./sdk/floatingIp";
-export { NodeAttributes, type NodeAttributesArgs } from "./sdk/nodeAttributes";
-export type { AgentOptions } from "./sdk/agentOptions";
-export { Primitive, type AgentName, type OptionsOf, type PrimitiveArgs } from "./sdk/primitive";
-export { ReplicatedDisk, type ReplicatedDiskArgs } from "./sdk/replicatedDisk";
-export { ResourceGroup, type ResourceGroupArgs } from "./sdk/resourceGroup";
-export { StonithDevice, type StonithDeviceArgs } from "./sdk/stonithDevice";
-export { StonithLevel, type StonithLevelArgs } from "./sdk/stonithLevel";
-export { AclRole, type AclPermissionArgs, type AclRoleArgs } from "./sdk/aclRole";
-export { Alert, type AlertArgs, type AlertRecipientArgs } from "./sdk/alert";
-export { Tag, type TagArgs } from "./sdk/tag";
+} from "./machines/cluster/cluster";
+export { ClusterProperties, type ClusterPropertiesArgs } from "./resources/settings/clusterProperties";
+export { type ConnectionArgs, type HostKeys } from "./engine/sdk/connection";
+export { Clone, type CloneArgs } from "./resources/clone/clone";
+export { OperationDefaults, ResourceDefaults, type DefaultsArgs } from "./resources/settings/defaults";
+export { ColocationConstraint, type ColocationConstraintArgs } from "./resources/constraints/colocationConstraint";
+export { LocationConstraint, type LocationConstraintArgs } from "./resources/constraints/locationConstraint";
+export { OrderConstraint, type OrderConstraintArgs } from "./resources/constraints/orderConstraint";
+export { TicketConstraint, type TicketConstraintArgs } from "./resources/constraints/ticketConstraint";
+export { type ResourceReference } from "./engine/sdk/reference";
+export { type ResourceRole, type ResourceSetArgs } from "./engine/sdk/constraint";
+export { type AfterArgs, type NodeScoreArgs, type PlacementArgs, type WithArgs } from "./engine/sdk/placementArgs";
+export { FloatingIp, type FloatingIpArgs } from "./resources/floatingIp/floatingIp";
+export { NodeAttributes, type NodeAttributesArgs } from "./resources/settings/nodeAttributes";
+export type { AgentOptions } from "./resources/primitive/agentOptions";
+export { Primitive, type AgentName, type OptionsOf, type PrimitiveArgs } from "./resources/primitive/primitive";
+export { ReplicatedDisk, type ReplicatedDiskArgs } from "./machines/replicatedDisk/replicatedDisk";
+export { ResourceGroup, type ResourceGroupArgs } from "./resources/group/resourceGroup";
+export { StonithDevice, type StonithDeviceArgs } from "./machines/fencing/stonithDevice";
+export { StonithLevel, type StonithLevelArgs } from "./machines/fencing/stonithLevel";
+export { AclRole, type AclPermissionArgs, type AclRoleArgs } from "./resources/settings/aclRole";
+export { Alert, type AlertArgs, type AlertRecipientArgs } from "./resources/settings/alert";
+export { Tag, type TagArgs } from "./resources/settings/tag";
 export {
   PostfixConfiguration,
   type PostfixArgs,
@@ -72,7 +72,11 @@ export {
   type PostfixMapArgs,
   type PostfixSetting,
   type PostfixValue,
-} from "./sdk/postfixConfiguration";
-export { type SynchronizedFileArgs } from "./sdk/secretFiles";
-export { SynchronizedFiles, type SynchronizedFile, type SynchronizedFilesArgs } from "./sdk/synchronizedFiles";
-export { SystemdResource, type SystemdResourceArgs } from "./sdk/systemdResource";
+} from "./mail/configuration/postfixConfiguration";
+export { type SynchronizedFileArgs } from "./resources/files/secretFiles";
+export {
+  SynchronizedFiles,
+  type SynchronizedFile,
+  type SynchronizedFilesArgs,
+} from "./resources/files/synchronizedFiles";
+export { SystemdResource, type SystemdResourceArgs } from "./resources/systemd/systemdResource";

@@ -2,10 +2,10 @@
  * The entry point of the dynamic provider. Every state loads it as `pulumi-pacemaker/provider`, so its exports are
  * permanent. The handlers accept the state of every earlier release.
  */
-import { withEncryptedSecrets } from "./handlers/encryptedSecrets";
-import { createHandlers, type Handlers } from "./handlers/handlers";
-import { resourceTypes } from "./resources/registry";
-import { startProviderDeployment } from "./handlers/providerProcess";
+import { withEncryptedSecrets } from "./engine/handlers/encryptedSecrets";
+import { createHandlers, type Handlers } from "./engine/handlers/handlers";
+import { resourceTypes } from "./registry";
+import { startProviderDeployment } from "./engine/handlers/providerProcess";
 
 const deployment = startProviderDeployment(resourceTypes);
 

@@ -19,7 +19,7 @@ from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Set
 import pytest
 
 PACKAGE = "pulumi_pacemaker.decision"
-FOLDER = Path("provider/src/python", *PACKAGE.split("."))
+FOLDER = Path("provider/src/node", *PACKAGE.split("."))
 TESTS = ["rules", "repairs", "transitions", "decision", "network", "monitor", "gate"]
 SWITCH = "_is_dropped"
 NO_OPERAND = -1

@@ -1,4 +1,4 @@
-/** The input `monitors`, which the plugin has in place of a list in `operations.monitor` (provider/src/plugin/monitors.ts). */
+/** The input `monitors`, which the plugin has in place of a list in `operations.monitor` (provider/src/cli/plugin/monitors.ts). */
 import type { Property, TypeSpec } from "./types";
 
 const attributes: TypeSpec = {

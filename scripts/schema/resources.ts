@@ -2,8 +2,8 @@ import { TypeFlags, type Symbol as TsSymbol } from "typescript";
 import { described, type ComponentDeclaration, type ResourceDeclaration } from "./classes";
 import { withMonitorsInput } from "./monitors";
 import { requiredOf, specsOf, type Property, type PropertySpec, type Types } from "./types";
-import { resourceTypeFor } from "../../provider/src/plugin/typeTokens";
-import { connectionSecrets } from "../../provider/src/sdk/connection";
+import { resourceTypeFor } from "../../provider/src/cli/plugin/typeTokens";
+import { connectionSecrets } from "../../provider/src/engine/sdk/connection";
 
 export interface ResourceSpec {
   readonly description: string;

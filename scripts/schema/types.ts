@@ -2,7 +2,7 @@
 import * as ts from "typescript";
 import { z } from "zod";
 import { connectionSchema } from "../../provider/src/ssh/connectionSchema";
-import type { Secrets } from "../../provider/src/sdk/secrets";
+import type { Secrets } from "../../provider/src/engine/sdk/secrets";
 import { described, enumerationKey } from "./classes";
 
 /** A type in Pulumi's schema. */

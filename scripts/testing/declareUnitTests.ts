@@ -12,14 +12,20 @@ const TIMEOUT = 5 * 60_000;
 
 const load = createRequire(__filename);
 
-/** The modules that have state, or that lead to the state of a program. Each file gets its own instances of them. */
-const statefulPaths = ["tests", "harness", "provider/src/sdk", "provider/src/plugin", "provider/src/index.ts"]
+/** The modules that have state. Each file gets its own instances of them, and of the provider's modules that lead to them. */
+const statefulPaths = ["tests", "harness", "provider/src/engine/sdk", "provider/src/cli/plugin"]
   .map((path) => resolve(path))
   .concat(load.resolve("@pulumi/pulumi/proto/provider_grpc_pb"));
 
 function forgetStatefulModules(): void {
-  for (const path of Object.keys(load.cache))
-    if (statefulPaths.some((start) => path.startsWith(start))) delete load.cache[path];
+  const paths = Object.keys(load.cache);
+  const stateful = new Set(paths.filter((path) => statefulPaths.some((start) => path.startsWith(start))));
+  const sources = paths.filter((path) => path.startsWith(resolve("provider/src")));
+  // The loop also visits the paths that it adds.
+  for (const path of stateful)
+    for (const source of sources)
+      if (load.cache[source]!.children.some(({ filename }) => filename === path)) stateful.add(source);
+  for (const path of stateful) delete load.cache[path];
 }
 
 /** Gives a file a fake clock and a Pulumi runtime without mocks. Returns the function that cleans up after the file. */

@@ -1,7 +1,7 @@
 // A process that calls the package's handlers as Pulumi does: one line of JSON in for each call, one out. It ends with its stdin.
 import { createInterface } from "node:readline";
 import * as provider from "../../provider/src/provider";
-import type { Handlers } from "../../provider/src/handlers/handlers";
+import type { Handlers } from "../../provider/src/engine/handlers/handlers";
 import type { Answer, Call } from "./simulated";
 
 const handlersOf = (kind: Call["kind"]): Handlers => (provider as unknown as Record<string, Handlers>)[kind]!;

@@ -6,10 +6,10 @@ import { test, type TestContext } from "node:test";
 import fc from "fast-check";
 import { ModuleKind, ScriptTarget, transpile } from "typescript";
 import type { Lab } from "../../lab";
-import { adoptCib } from "../../provider/src/adopt";
-import { parseCib } from "../../provider/src/model/cib";
+import { adoptCib } from "../../provider/src/cli/adopt";
+import { parseCib } from "../../provider/src/pacemaker/model/cib";
 import { cibWithPieces, shapes } from "../../harness/generated/shapes";
-import { fixture } from "../../tests/model/fixtures";
+import { fixture } from "../../tests/pacemaker/model/fixtures";
 import {
   cibText,
   configuredConnection,
@@ -25,7 +25,7 @@ import { oursIn } from "../../harness/commands/command";
 import { newProject } from "../../harness/commands/adoptedProject";
 import { factsOf } from "./configurationFacts";
 
-const folder = join(__dirname, "../../tests/adopt/fixtures");
+const folder = join(__dirname, "../../tests/cli/adopt/fixtures");
 
 /** One sample of each random shape that a program can declare completely, and that can run on the lab's nodes. */
 function sampleOfShapes(): string {

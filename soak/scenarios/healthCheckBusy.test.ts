@@ -18,7 +18,7 @@ import { holders } from "../../harness/network/stack";
 import { addressNode, checkLog, everywhere, program, results, sh, waitForResults } from "../../harness/postfix/stack";
 import { deployRelay } from "../../harness/withoutQuorum/stack";
 import type { Lab } from "../../lab";
-import { defaultToleratedPauseMs } from "../../provider/src/model/timing";
+import { defaultToleratedPauseMs } from "../../provider/src/pacemaker/model/timing";
 
 const seconds = Number(process.env.PACEMAKER_WATCH_SECONDS ?? 60);
 const processLimit = 5;

@@ -11,7 +11,7 @@ import { awaitStandbys, outageSeconds } from "../../harness/production/cluster";
 import { addBmcs, guideProject } from "../../harness/production/example";
 import { nodes } from "../../harness/production/guide";
 import { labDown, labUp, prepareLabs, resetsOf } from "../../lab";
-import type { Answers } from "../../provider/src/commands/explain/answer";
+import type { Answers } from "../../provider/src/cli/explain/answer";
 import { waitUntil } from "../../lab/wait";
 
 const [last, second, third] = nodes as [string, string, string];

@@ -1,4 +1,4 @@
-/** Finds the longest pause of the active machine that moves nothing, for the times that model/timing.ts derives. */
+/** Finds the longest pause of the active machine that moves nothing, for the times that pacemaker/model/timing.ts derives. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,7 +10,7 @@ import { everywhere, waitForResults } from "../../harness/postfix/stack";
 import { Faults } from "../../harness/withoutQuorum/faults";
 import { deployRelay } from "../../harness/withoutQuorum/stack";
 import { waitOnline, type Lab } from "../../lab";
-import { defaultToleratedPauseMs, shortestToleratedPauseMs } from "../../provider/src/model/timing";
+import { defaultToleratedPauseMs, shortestToleratedPauseMs } from "../../provider/src/pacemaker/model/timing";
 
 const tries = 5;
 const stepMs = 200;

@@ -7,7 +7,7 @@ export const commandArgv = [
   process.execPath,
   "--import",
   require.resolve("tsx"),
-  join(__dirname, "../../provider/src/commands/main.ts"),
+  join(__dirname, "../../provider/src/cli/main.ts"),
 ];
 
 export function start(args: readonly string[], nodeOptions: string[] = []) {

@@ -1,8 +1,8 @@
 /** The options of `queues` that select and change messages. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseSelection } from "../../provider/src/commands/queues/options";
-import { run } from "../../provider/src/commands/run";
+import { parseSelection } from "../../provider/src/cli/queues/options";
+import { run } from "../../provider/src/cli/run";
 
 const refused: [string[], RegExp][] = [
   [["--delete", "--yes"], /--delete needs a selection: --from, .* or --all/],

@@ -5,10 +5,10 @@ import { once } from "node:events";
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { after, before, test } from "node:test";
-import { findConnection } from "../../provider/src/commands/connection";
-import { run } from "../../provider/src/commands/run";
-import { withReadableConfig } from "../../provider/src/commands/sshConfig/readableConfig";
-import { resolveHost } from "../../provider/src/commands/sshConfig/resolve";
+import { findConnection } from "../../provider/src/cli/connection";
+import { run } from "../../provider/src/cli/run";
+import { withReadableConfig } from "../../provider/src/cli/sshConfig/readableConfig";
+import { resolveHost } from "../../provider/src/cli/sshConfig/resolve";
 import type { Connection } from "../../provider/src/common/connection";
 import { connectionSchema } from "../../provider/src/ssh/connectionSchema";
 import { loadSshCredentials } from "../../provider/src/ssh/identity";
@@ -105,7 +105,7 @@ for (const [way, save] of Object.entries(savedAs)) {
 }
 
 test("the standard input is decoded like a file", () => {
-  const script = `require("./provider/src/commands/connection").findConnection(undefined, { connection: "-" })
+  const script = `require("./provider/src/cli/connection").findConnection(undefined, { connection: "-" })
     .then(({ hosts }) => console.log(hosts[0]))`;
   const input = utf16('{ "hosts": ["node"] }\r\n');
   const options = { input, encoding: "utf8", cwd: join(__dirname, "../..") } as const;

@@ -4,7 +4,7 @@ import test, { type TestContext } from "node:test";
 import { generateCluster } from "../../harness/generated/cluster";
 import { generatedNodes } from "../../harness/generated/nodes";
 import { runOnGenerated } from "../../harness/generated/run";
-import { run } from "../../provider/src/commands/run";
+import { run } from "../../provider/src/cli/run";
 import { createPool } from "../../provider/src/ssh/pool";
 
 /** Patches array methods such as `filter` and `map` to count the calls of their callbacks. */

@@ -42,7 +42,7 @@ for (const command of ["status", "explain --check"])
       "config get pacemaker:connection --json --non-interactive --stack prod",
       "stack export --show-secrets --non-interactive --stack prod",
     ]);
-    assert.ok(modules.some((path) => path.endsWith("commands/run.ts")));
+    assert.ok(modules.some((path) => path.endsWith("cli/run.ts")));
     assert.deepEqual(
       modules.filter((path) => /node_modules\/@pulumi\/|commands\/(adopt|drill)/.test(path)).slice(0, 3),
       [],

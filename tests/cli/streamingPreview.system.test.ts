@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
+import { parsePulumiPreview } from "../../provider/src/cli/preview/steps";
 import { ensurePulumi, offlineEnv, pathWith } from "../../harness/pulumiCli";
 import { commandArgv } from "./process";
 

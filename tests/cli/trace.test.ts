@@ -1,9 +1,9 @@
-/** The options of `trace`, and how it joins and prints the nodes' answers. tests/python/test_trace.py has the search. */
+/** The options of `trace`, and how it joins and prints the nodes' answers. tests/node/test_trace.py has the search. */
 import assert from "node:assert/strict";
 import test from "node:test";
-import { run } from "../../provider/src/commands/run";
-import type { Leg, NodeTrace, TraceEvent } from "../../provider/src/commands/trace/model";
-import { parseQuery } from "../../provider/src/commands/trace/options";
+import { run } from "../../provider/src/cli/run";
+import type { Leg, NodeTrace, TraceEvent } from "../../provider/src/cli/trace/model";
+import { parseQuery } from "../../provider/src/cli/trace/options";
 import { deferred } from "../../provider/src/common/deferred";
 import { PacemakerError } from "../../provider/src/common/errors";
 import type { Exec } from "../../provider/src/ssh/exec";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab } from "../../lab";
-import { parseCib, type Cib } from "../../provider/src/model/cib";
+import { parseCib, type Cib } from "../../provider/src/pacemaker/model/cib";
 import {
   cibText,
   configuration,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { run } from "../../provider/src/commands/run";
+import { run } from "../../provider/src/cli/run";
 import { pages, read } from "./pages";
 
 const pagesWith = (pattern: RegExp): string[] => pages.filter((page) => pattern.test(read(page)));

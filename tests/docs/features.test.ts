@@ -20,7 +20,7 @@ test("each path in the table of features of docs/internals/architecture.md exist
   const paths = rows.flatMap((row) =>
     pathsByColumn(row).flatMap((cell, column) => cell.map((path) => join(folders[column]!, path))),
   );
-  assert.ok(paths.includes("provider/src/sdk/components/smtpStack.ts"));
+  assert.ok(paths.includes("provider/src/mail/stack/smtpStack.ts"));
   assert.deepEqual(
     paths.filter((path) => !existsSync(join(REPO, path))),
     [],

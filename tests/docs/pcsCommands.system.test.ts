@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import test, { describe } from "node:test";
-import type { CommandCase } from "../pcs/commandCases";
-import type { CommandResult, Recorded } from "../pcs/versions";
+import type { CommandCase } from "../pacemaker/pcs/commandCases";
+import type { CommandResult, Recorded } from "../pacemaker/pcs/versions";
 import { read } from "./pages";
 
 /** Returns the text below a heading of the second level. */
@@ -27,9 +27,9 @@ function tableRows(text: string): string[][] {
 
 const spans = (text = ""): string[] => [...text.matchAll(/`([^`]+)`/g)].map(([, span]) => span!);
 
-/** Wraps the command builders to record which of them tests/pcs/commandCases.ts calls. */
+/** Wraps the command builders to record which of them tests/pacemaker/pcs/commandCases.ts calls. */
 const load = createRequire(__filename);
-const path = load.resolve("../../provider/src/pcs/commands");
+const path = load.resolve("../../provider/src/pacemaker/pcs/commands");
 const used = new Set<string>();
 const builders = Object.entries(load(path) as Record<string, unknown>);
 load.cache[path]!.exports = Object.fromEntries(
@@ -43,11 +43,11 @@ load.cache[path]!.exports = Object.fromEntries(
         },
   ]),
 );
-const { commandCases, formOf } = load("../pcs/commandCases") as {
+const { commandCases, formOf } = load("../pacemaker/pcs/commandCases") as {
   commandCases: Readonly<Record<string, CommandCase>>;
   formOf: (command: readonly string[]) => string;
 };
-const { recordedCases, unusedCommands, recorded } = load("../pcs/versions") as {
+const { recordedCases, unusedCommands, recorded } = load("../pacemaker/pcs/versions") as {
   recordedCases: typeof commandCases;
   unusedCommands: typeof commandCases;
   recorded: () => Recorded;
@@ -66,14 +66,14 @@ describe("docs/internals/architecture.md", () => {
       ),
     ].sort();
 
-  test("lists the pcs commands of tests/pcs/commandCases.ts, and no others", () => {
+  test("lists the pcs commands of tests/pacemaker/pcs/commandCases.ts, and no others", () => {
     const listed = tableRows(sectionOf("docs/internals/architecture.md", "Changes that pcs makes")).flatMap(
       ([, cell]) => spans(cell),
     );
     assert.deepEqual([...new Set(listed)].sort(), commandsOf("pcs"));
   });
 
-  test("lists the cibadmin commands of tests/pcs/commandCases.ts, and no others", () => {
+  test("lists the cibadmin commands of tests/pacemaker/pcs/commandCases.ts, and no others", () => {
     const listed = spans(sectionOf("docs/internals/architecture.md", "Changes that are written as XML"));
     assert.deepEqual(listed.filter((span) => span.startsWith("cibadmin")).sort(), commandsOf("cibadmin"));
   });
@@ -81,7 +81,7 @@ describe("docs/internals/architecture.md", () => {
   test("covers every command builder", () => {
     // These functions do not build commands that change the configuration.
     const others = ["asResourceDeletion", "formatCommand", "summarizeCommand", "withSecrets"];
-    // The commands for marks have no recording of older versions, and tests/pcs/README.md says so.
+    // The commands for marks have no recording of older versions, and tests/pacemaker/pcs/README.md says so.
     others.push("writeClusterMarks", "removeClusterMarks", "writeMarkedProperty", "removeMarkedProperty");
     others.push("writeMarkedDefault", "removeMarkedDefault");
     others.push("writeNodeMark", "removeNodeMark", "writeTransientNodeMark", "removeTransientNodeMark");
@@ -91,7 +91,7 @@ describe("docs/internals/architecture.md", () => {
     assert.deepEqual(
       missing.map(([name]) => name),
       [],
-      "give tests/pcs/commandCases.ts a row that uses them, record it (tests/pcs/record.ts), and add it to the page",
+      "give tests/pacemaker/pcs/commandCases.ts a row that uses them, record it (tests/pacemaker/pcs/record.ts), and add it to the page",
     );
   });
 });
@@ -115,7 +115,7 @@ describe("the recorded results of each pcs version", () => {
       assert.deepEqual(
         rows[what]?.map(({ command }) => command),
         commands.map((command) => command.join(" ")),
-        `record "${what}" anew (tests/pcs/record.ts)`,
+        `record "${what}" anew (tests/pacemaker/pcs/record.ts)`,
       );
       for (const { command, results } of rows[what] ?? []) {
         const by = results.flatMap((one) => one.by);
@@ -144,16 +144,16 @@ describe("the recorded results of each pcs version", () => {
     }
   });
 
-  const section = (heading: string): string => sectionOf("tests/pcs/README.md", heading);
+  const section = (heading: string): string => sectionOf("tests/pacemaker/pcs/README.md", heading);
 
-  test("match the versions that tests/pcs/README.md lists", () => {
+  test("match the versions that tests/pacemaker/pcs/README.md lists", () => {
     assert.deepEqual(
       tableRows(section("Recorded versions")).map(([pcs, pacemaker]) => [pcs, pacemaker]),
       all.map((version) => [version, versions[version]!]),
     );
   });
 
-  test("differ between versions for exactly the commands that tests/pcs/README.md lists", () => {
+  test("differ between versions for exactly the commands that tests/pacemaker/pcs/README.md lists", () => {
     const differing = Object.keys(commandCases).flatMap((what) =>
       commandCases[what]!.commands.filter((_, index) => {
         const { results } = rows[what]![index]!;
@@ -164,7 +164,7 @@ describe("the recorded results of each pcs version", () => {
     assert.deepEqual(spans(section("What differs")).sort(), [...new Set(differing.map(formOf))].sort());
   });
 
-  test("match the table in tests/pcs/README.md of unused commands and the versions that refuse them", () => {
+  test("match the table in tests/pacemaker/pcs/README.md of unused commands and the versions that refuse them", () => {
     const by = (what: string, takes: boolean): string =>
       resultsOf(what)
         .filter(({ code }) => (code === 0) === takes)

@@ -4,7 +4,7 @@ import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { clone, floatingIp, resourceGroup, systemdResource } from "../support/provider";
-import type { Engine } from "../../provider/src/pulumi/engine";
+import type { Engine } from "../../provider/src/engine/pulumi/engine";
 import { sessionFor } from "../support/deployment";
 
 type Properties = Record<string, unknown>;

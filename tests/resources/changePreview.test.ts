@@ -1,10 +1,10 @@
 import { newCluster } from "./fakeSsh";
-import { failed } from "../transaction/fakeCluster";
+import { failed } from "../pacemaker/transaction/fakeCluster";
 import test, { afterEach, beforeEach, describe, mock } from "node:test";
 import assert from "node:assert/strict";
 import { floatingIp, locationConstraint, resourceGroup, systemdResource } from "../support/provider";
 import { PacemakerError } from "../../provider/src/common/errors";
-import { encodeManifest } from "../../provider/src/manifest/codec";
+import { encodeManifest } from "../../provider/src/engine/manifest/codec";
 
 /** What was written to the person during the test. */
 let messages: string[];

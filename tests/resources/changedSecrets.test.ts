@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
-import { reportChangedInputs } from "../../provider/src/preview/secrets";
-import { unknownValue } from "../../provider/src/lifecycle/schema";
+import { parsePulumiPreview } from "../../provider/src/cli/preview/steps";
+import { reportChangedInputs } from "../../provider/src/engine/preview/secrets";
+import { unknownValue } from "../../provider/src/engine/lifecycle/schema";
 import { MessageLog } from "../../provider/src/common/reporter";
 
 type Inputs = Record<string, unknown>;

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { FloatingIp, LocationConstraint, Tag, type ConnectionArgs } from "../../provider/src";
-import { ManifestDecoder, resourceInfoOf } from "../../provider/src/manifest/codec";
+import { ManifestDecoder, resourceInfoOf } from "../../provider/src/engine/manifest/codec";
 
 /** Installs Pulumi's mocks, and returns a map that collects the inputs of each registered resource by name. */
 function startProgram(isPreview = false): Map<string, Record<string, unknown>> {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { clone, primitive } from "../support/provider";
 import { sessionFor } from "../support/deployment";
-import { encodeManifest } from "../../provider/src/manifest/codec";
+import { encodeManifest } from "../../provider/src/engine/manifest/codec";
 
 beforeEach(() => {
   mock.method(process.stderr, "write", () => true);

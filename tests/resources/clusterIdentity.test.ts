@@ -1,14 +1,14 @@
 /** Two clusters with the same node names, each of which has two sets of addresses. */
 import assert from "node:assert/strict";
 import { afterEach, describe, mock, test } from "node:test";
-import { parseClusterResources } from "../../provider/src/commands/stackState";
+import { parseClusterResources } from "../../provider/src/cli/stackState";
 import { PacemakerError } from "../../provider/src/common/errors";
-import { compareIdentities } from "../../provider/src/model/identity";
-import { locateOperations } from "../../provider/src/preview/otherClusters";
-import { resourceTypes } from "../../provider/src/resources/registry";
+import { compareIdentities } from "../../provider/src/pacemaker/model/identity";
+import { locateOperations } from "../../provider/src/engine/preview/otherClusters";
+import { resourceTypes } from "../../provider/src/registry";
 import { sessionFor, setUrn, startRun } from "../support/deployment";
 import { floatingIp, systemdResource } from "../support/provider";
-import { FakeCluster } from "../transaction/fakeCluster";
+import { FakeCluster } from "../pacemaker/transaction/fakeCluster";
 
 type State = Record<string, unknown>;
 

@@ -2,16 +2,16 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { parseCib } from "../../provider/src/model/cib";
-import { planAlert } from "../../provider/src/plan/alert";
-import { planClone } from "../../provider/src/plan/clone";
-import { planClusterProperties } from "../../provider/src/plan/clusterProperties";
-import { planDefaults } from "../../provider/src/plan/defaults";
-import { planGroupOrHotStandby } from "../../provider/src/plan/hotStandby";
-import { wrapSecret } from "../../provider/src/plugin/secrets";
-import { cibWith } from "../model/fixtures";
-import { refusalBy } from "../plan/refusal";
-import { provider } from "../plugin/provider";
+import { parseCib } from "../../provider/src/pacemaker/model/cib";
+import { planAlert } from "../../provider/src/pacemaker/plan/alert";
+import { planClone } from "../../provider/src/pacemaker/plan/clone";
+import { planClusterProperties } from "../../provider/src/pacemaker/plan/clusterProperties";
+import { planDefaults } from "../../provider/src/pacemaker/plan/defaults";
+import { planGroupOrHotStandby } from "../../provider/src/pacemaker/plan/hotStandby";
+import { wrapSecret } from "../../provider/src/cli/plugin/secrets";
+import { cibWith } from "../pacemaker/model/fixtures";
+import { refusalBy } from "../pacemaker/plan/refusal";
+import { provider } from "../cli/plugin/provider";
 import { primitive } from "../support/provider";
 import { captureStderr } from "./captureStderr";
 

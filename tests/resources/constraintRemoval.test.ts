@@ -3,10 +3,10 @@ import { newCluster } from "./fakeSsh";
 import { captureStderr } from "./captureStderr";
 import test from "node:test";
 import assert from "node:assert/strict";
-import { holdsIn } from "../../provider/src/marks/holds";
-import { parseCib } from "../../provider/src/model/cib";
+import { holdsIn } from "../../provider/src/pacemaker/marks/holds";
+import { parseCib } from "../../provider/src/pacemaker/model/cib";
 import { locationConstraint, primitive } from "../support/provider";
-import { encodeManifest } from "../../provider/src/manifest/codec";
+import { encodeManifest } from "../../provider/src/engine/manifest/codec";
 
 const stderr = captureStderr();
 

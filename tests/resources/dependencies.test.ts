@@ -2,10 +2,10 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { transact } from "../../provider/src/cluster/transaction/transact";
+import { transact } from "../../provider/src/pacemaker/transaction/transact";
 import { PacemakerError } from "../../provider/src/common/errors";
-import { transactWithDependencies, waitForDependencies } from "../../provider/src/operations/dependencies";
-import { FakeCluster } from "../transaction/fakeCluster";
+import { transactWithDependencies, waitForDependencies } from "../../provider/src/engine/changes/dependencies";
+import { FakeCluster } from "../pacemaker/transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
 
 const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);

@@ -2,8 +2,8 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { detectDrift } from "../../provider/src/commands/status/drift";
-import { resourceTypes } from "../../provider/src/resources/registry";
+import { detectDrift } from "../../provider/src/cli/status/drift";
+import { resourceTypes } from "../../provider/src/registry";
 import { sessionFor } from "../support/deployment";
 
 const declared = (kind: string, state: Record<string, unknown>) => ({

@@ -1,19 +1,19 @@
 /** Dry runs of whole programs, against a cluster in memory whose simulation schedules nothing. */
-import type { Operation } from "../../provider/src/preview/operation";
+import type { Operation } from "../../provider/src/engine/preview/operation";
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { clone, primitive, resourceGroup } from "../support/provider";
-import { unknownValue } from "../../provider/src/lifecycle/schema";
-import { dryRun } from "../../provider/src/preview/dryRun";
+import { unknownValue } from "../../provider/src/engine/lifecycle/schema";
+import { dryRun } from "../../provider/src/engine/preview/dryRun";
 import { simulatedCluster } from "./simulatedCluster";
 import { captureStderr } from "./captureStderr";
 import { sessionFor } from "../support/deployment";
-import { resourceTypes } from "../../provider/src/resources/registry";
-import { encodeManifest } from "../../provider/src/manifest/codec";
-import { maxDeclaredNodeLosses } from "../../provider/src/preview/stoppedResources";
-import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
-import { typeNameFromToken } from "../../provider/src/commands/typeTokens";
+import { resourceTypes } from "../../provider/src/registry";
+import { encodeManifest } from "../../provider/src/engine/manifest/codec";
+import { maxDeclaredNodeLosses } from "../../provider/src/engine/preview/stoppedResources";
+import { parsePulumiPreview } from "../../provider/src/cli/preview/steps";
+import { typeNameFromToken } from "../../provider/src/cli/typeTokens";
 import { resourcesOf } from "../cluster/life/golden";
 
 const stderr = captureStderr();

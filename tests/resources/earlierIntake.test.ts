@@ -3,9 +3,9 @@ import { newCluster } from "./fakeSsh";
 import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { createHandlers } from "../../provider/src/handlers/handlers";
-import { intakeProgram, type Intake, type IntakeDefect } from "../../provider/src/postfix/intake";
-import { resourceTypes } from "../../provider/src/resources/registry";
+import { createHandlers } from "../../provider/src/engine/handlers/handlers";
+import { intakeProgram, type Intake, type IntakeDefect } from "../../provider/src/mail/intake/model/intake";
+import { resourceTypes } from "../../provider/src/registry";
 import { startRun, currentRun } from "../support/deployment";
 import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
 

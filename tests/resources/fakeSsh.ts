@@ -1,7 +1,7 @@
 /** Runs the handlers of tests/support/provider.ts against a cluster in memory. */
 import { PacemakerError } from "../../provider/src/common/errors";
 import { startRun } from "../support/deployment";
-import { FakeCluster } from "../transaction/fakeCluster";
+import { FakeCluster } from "../pacemaker/transaction/fakeCluster";
 
 let count = 0;
 

@@ -2,8 +2,8 @@ import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PacemakerError } from "../../provider/src/common/errors";
-import { createHandlers } from "../../provider/src/handlers/handlers";
-import { resourceTypes } from "../../provider/src/resources/registry";
+import { createHandlers } from "../../provider/src/engine/handlers/handlers";
+import { resourceTypes } from "../../provider/src/registry";
 import { currentRun } from "../support/deployment";
 
 test("creating SynchronizedFiles does not require Pacemaker to run on any node", async () => {

@@ -4,9 +4,9 @@ import dns from "node:dns/promises";
 import { describe, test } from "node:test";
 import { pendingMembership } from "../../provider/src/common/connection";
 import { PacemakerError } from "../../provider/src/common/errors";
-import { unknownValue } from "../../provider/src/lifecycle/schema";
+import { unknownValue } from "../../provider/src/engine/lifecycle/schema";
 import { floatingIp, primitive } from "../support/provider";
-import { failed, type FakeNode } from "../transaction/fakeCluster";
+import { failed, type FakeNode } from "../pacemaker/transaction/fakeCluster";
 import { captureStderr } from "./captureStderr";
 
 const stderr = captureStderr();

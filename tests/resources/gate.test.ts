@@ -1,15 +1,15 @@
-import type { Operation } from "../../provider/src/preview/operation";
+import type { Operation } from "../../provider/src/engine/preview/operation";
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test, { afterEach, describe } from "node:test";
-import type { Effect } from "../../provider/src/preview/effects";
-import { parseCib } from "../../provider/src/model/cib";
+import type { Effect } from "../../provider/src/engine/preview/effects";
+import { parseCib } from "../../provider/src/pacemaker/model/cib";
 import { floatingIp, resourceGroup } from "../support/provider";
-import { disruptionError, effectiveDisruptionLimit } from "../../provider/src/preview/disruption/error";
-import { findViolations, hasDisruptionLimit } from "../../provider/src/preview/disruption/violations";
-import { findViolationsOfOthers } from "../../provider/src/preview/disruption/limits";
-import { resourceTypes } from "../../provider/src/resources/registry";
-import { encodeManifest } from "../../provider/src/manifest/codec";
+import { disruptionError, effectiveDisruptionLimit } from "../../provider/src/engine/preview/disruption/error";
+import { findViolations, hasDisruptionLimit } from "../../provider/src/engine/preview/disruption/violations";
+import { findViolationsOfOthers } from "../../provider/src/engine/preview/disruption/limits";
+import { resourceTypes } from "../../provider/src/registry";
+import { encodeManifest } from "../../provider/src/engine/manifest/codec";
 
 const effect = (resource: string, what: Effect["what"], from: string[] = ["node-01"], to: string[] = from): Effect => ({
   resource,

@@ -1,12 +1,12 @@
 import { newCluster } from "./fakeSsh";
 import test, { describe } from "node:test";
-import { addedSettingsRevision } from "../../provider/src/postfix/addedSettings";
+import { addedSettingsRevision } from "../../provider/src/mail/configuration/model/addedSettings";
 import assert from "node:assert/strict";
 import * as provider from "../support/provider";
-import type { Handlers } from "../../provider/src/handlers/handlers";
+import type { Handlers } from "../../provider/src/engine/handlers/handlers";
 import { goldens, resourcesOf, type Golden, type GoldenResource } from "../cluster/life/golden";
 import { readRecording, recordings } from "../cluster/life/golden/recording";
-import { resourceTypes } from "../../provider/src/resources/registry";
+import { resourceTypes } from "../../provider/src/registry";
 
 type Properties = Record<string, unknown>;
 

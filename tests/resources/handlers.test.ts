@@ -1,13 +1,13 @@
-import { releaseHeldStoppedCommands } from "../../provider/src/marks/staged";
+import { releaseHeldStoppedCommands } from "../../provider/src/pacemaker/marks/staged";
 import { newCluster } from "./fakeSsh";
 import { captureStderr } from "./captureStderr";
-import { failed } from "../transaction/fakeCluster";
+import { failed } from "../pacemaker/transaction/fakeCluster";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { providerText } from "../../provider/src/sdk/providerText";
+import { providerText } from "../../provider/src/engine/sdk/providerText";
 import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
-import type { FakeCluster } from "../transaction/fakeCluster";
+import type { FakeCluster } from "../pacemaker/transaction/fakeCluster";
 import { PacemakerError } from "../../provider/src/common/errors";
 
 /** The one command by which all that wait for their group are started. */

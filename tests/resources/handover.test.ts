@@ -2,7 +2,7 @@ import { newCluster } from "./fakeSsh";
 import test, { afterEach, beforeEach, mock } from "node:test";
 import assert from "node:assert/strict";
 import { floatingIp, systemdResource } from "../support/provider";
-import { encodeManifest } from "../../provider/src/manifest/codec";
+import { encodeManifest } from "../../provider/src/engine/manifest/codec";
 
 type Properties = Record<string, unknown>;
 

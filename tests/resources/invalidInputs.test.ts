@@ -2,8 +2,8 @@
 import "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { schemaFailures } from "../../provider/src/lifecycle/schema";
-import { resourceTypes } from "../../provider/src/resources/registry";
+import { schemaFailures } from "../../provider/src/engine/lifecycle/schema";
+import { resourceTypes } from "../../provider/src/registry";
 
 const read = { access: "read", xpath: "/cib" };
 

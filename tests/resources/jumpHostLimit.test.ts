@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import test, { before, describe } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { FloatingIp, SmtpStack } from "../../provider/src";
-import { createProvider } from "../../provider/src/plugin/provider";
-import { wrapSecret } from "../../provider/src/plugin/secrets";
-import { connectionInput } from "../../provider/src/sdk/connection";
+import { createProvider } from "../../provider/src/cli/plugin/provider";
+import { wrapSecret } from "../../provider/src/cli/plugin/secrets";
+import { connectionInput } from "../../provider/src/engine/sdk/connection";
 import { chainJson, chainOf, tooDeep } from "../ssh/jumpChain";
-import { PluginConfig } from "../../provider/src/plugin/service";
+import { PluginConfig } from "../../provider/src/cli/plugin/service";
 import { startRun } from "../support/deployment";
 
 const tooMany = [17, 5000];

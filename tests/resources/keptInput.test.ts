@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { Clone, Primitive, ResourceGroup } from "../../provider/src";
-import { resourceInfoOf } from "../../provider/src/manifest/codec";
+import { resourceInfoOf } from "../../provider/src/engine/manifest/codec";
 
 test("outside a preview, a resource's inputs hold its URN, and a group's or clone's list its retained and protected members", async () => {
   const registered = new Map<string, Record<string, unknown>>();

@@ -1,10 +1,10 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { createHandlers } from "../../provider/src/handlers/handlers";
-import { withEarlierChanges } from "../../provider/src/handlers/lateRefusal";
-import { disruptionError } from "../../provider/src/preview/disruption/error";
-import { resourceTypes } from "../../provider/src/resources/registry";
+import { createHandlers } from "../../provider/src/engine/handlers/handlers";
+import { withEarlierChanges } from "../../provider/src/engine/handlers/lateRefusal";
+import { disruptionError } from "../../provider/src/engine/preview/disruption/error";
+import { resourceTypes } from "../../provider/src/registry";
 import { startRun } from "../support/deployment";
 
 test("a refusal names what the run has changed before it, and no step that was refused", async () => {

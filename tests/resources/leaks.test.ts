@@ -2,13 +2,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { run } from "../../provider/src/commands/run";
-import { resourceTypes } from "../../provider/src/resources/registry";
+import { run } from "../../provider/src/cli/run";
+import { resourceTypes } from "../../provider/src/registry";
 import { handlersOf, pool, startRun } from "../support/deployment";
-import { FakeCluster } from "../transaction/fakeCluster";
-import { StubShell } from "../transaction/stubShell";
-import { observe } from "../../provider/src/cluster/cibReader";
-import { inspectCluster } from "../../provider/src/diagnosis/inspectCluster";
+import { FakeCluster } from "../pacemaker/transaction/fakeCluster";
+import { StubShell } from "../pacemaker/transaction/stubShell";
+import { observe } from "../../provider/src/pacemaker/cib/cibReader";
+import { inspectCluster } from "../../provider/src/inspect/diagnosis/inspectCluster";
 
 const diagnosis = "the tool has given up";
 const dummy = "ocf:pacemaker:Dummy";

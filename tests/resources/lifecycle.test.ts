@@ -1,11 +1,11 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import schema from "../../schema.json";
-import { changedInputs } from "../../provider/src/lifecycle/changedInputs";
-import { parseCib } from "../../provider/src/model/cib";
-import { classNameToTypeName } from "../../provider/src/plugin/typeTokens";
+import { changedInputs } from "../../provider/src/engine/lifecycle/changedInputs";
+import { parseCib } from "../../provider/src/pacemaker/model/cib";
+import { classNameToTypeName } from "../../provider/src/cli/plugin/typeTokens";
 import * as provider from "../../provider/src/provider";
-import { resourceTypes } from "../../provider/src/resources/registry";
+import { resourceTypes } from "../../provider/src/registry";
 
 /** The plugin moves `monitors` into `operations`, and `hotAddresses` only restricts the changes of other inputs. */
 const notCompared = ["monitors", "hotAddresses"];

@@ -2,10 +2,10 @@ import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test, { afterEach, beforeEach, mock } from "node:test";
 import { resourceGroup, stonithDevice, systemdResource } from "../support/provider";
-import { reportAddressesInUse } from "../../provider/src/preview/lintFindings";
+import { reportAddressesInUse } from "../../provider/src/engine/preview/lintFindings";
 import { sessionFor } from "../support/deployment";
-import { bans } from "../lint/given";
-import { encodeManifest } from "../../provider/src/manifest/codec";
+import { bans } from "../inspect/lint/given";
+import { encodeManifest } from "../../provider/src/engine/manifest/codec";
 
 let messages: string[];
 beforeEach(() => {

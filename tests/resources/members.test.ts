@@ -4,7 +4,7 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { floatingIp, locationConstraint, resourceGroup, systemdResource } from "../support/provider";
 import { sessionFor } from "../support/deployment";
-import { encodeManifest } from "../../provider/src/manifest/codec";
+import { encodeManifest } from "../../provider/src/engine/manifest/codec";
 
 type Properties = Record<string, unknown>;
 type State = { id: string; outs: Properties };

@@ -3,7 +3,7 @@ import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import * as provider from "../support/provider";
-import { unknownValue } from "../../provider/src/lifecycle/schema";
+import { unknownValue } from "../../provider/src/engine/lifecycle/schema";
 import { declareResource } from "./declare";
 
 const stderr = captureStderr();

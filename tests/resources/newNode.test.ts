@@ -3,7 +3,7 @@ import { newCluster } from "./fakeSsh";
 import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { waitForHotStandby } from "../../provider/src/await/hotStandby";
+import { waitForHotStandby } from "../../provider/src/engine/waits/hotStandby";
 import { sessionFor } from "../support/deployment";
 
 const stderr = captureStderr();

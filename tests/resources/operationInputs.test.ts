@@ -1,8 +1,8 @@
 import "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { schemaFailures, unknownValue } from "../../provider/src/lifecycle/schema";
-import { resourceTypes } from "../../provider/src/resources/registry";
+import { schemaFailures, unknownValue } from "../../provider/src/engine/lifecycle/schema";
+import { resourceTypes } from "../../provider/src/registry";
 
 const failures = (operations: unknown) =>
   schemaFailures(resourceTypes.get("primitive")!.schema, {

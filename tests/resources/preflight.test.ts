@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { alert, floatingIp, primitive, stonithDevice, systemdResource, tag } from "../support/provider";
 import { sessionFor } from "../support/deployment";
-import { failed } from "../transaction/fakeCluster";
+import { failed } from "../pacemaker/transaction/fakeCluster";
 import { declareResource } from "./declare";
 
 const stderr = captureStderr();

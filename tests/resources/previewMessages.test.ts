@@ -1,16 +1,16 @@
 /** The messages that preview prints after simulating a whole program. */
-import type { Outcome } from "../../provider/src/manifest/typeFacts";
-import type { Operation, OperationResult } from "../../provider/src/preview/operation";
+import type { Outcome } from "../../provider/src/engine/manifest/typeFacts";
+import type { Operation, OperationResult } from "../../provider/src/engine/preview/operation";
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Effect } from "../../provider/src/preview/effects";
-import type { ShadowCluster } from "../../provider/src/preview/shadow/cluster";
-import { observe } from "../../provider/src/cluster/cibReader";
-import { reportDryRun } from "../../provider/src/preview/messages";
+import type { Effect } from "../../provider/src/engine/preview/effects";
+import type { ShadowCluster } from "../../provider/src/engine/preview/shadow/cluster";
+import { observe } from "../../provider/src/pacemaker/cib/cibReader";
+import { reportDryRun } from "../../provider/src/engine/preview/messages";
 import { captureStderr } from "./captureStderr";
 import { sessionFor } from "../support/deployment";
-import { resourceTypes } from "../../provider/src/resources/registry";
+import { resourceTypes } from "../../provider/src/registry";
 
 const stderr = captureStderr();
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
-import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
-import { parseResourceStates } from "../../provider/src/commands/stackState";
-import { resourceTypes } from "../../provider/src/resources/registry";
+import { parsePulumiPreview } from "../../provider/src/cli/preview/steps";
+import { parseResourceStates } from "../../provider/src/cli/stackState";
+import { resourceTypes } from "../../provider/src/registry";
 
 const type = (kind: string) => `pulumi-nodejs:dynamic/pacemaker:${kind}`;
 const urn = (kind: string, name: string) => `urn:pulumi:test::project::${type(kind)}::${name}`;

@@ -12,9 +12,9 @@ import {
   resourceGroup,
   systemdResource,
 } from "../support/provider";
-import { transact } from "../../provider/src/cluster/transaction/transact";
+import { transact } from "../../provider/src/pacemaker/transaction/transact";
 import { sessionFor, startRun } from "../support/deployment";
-import { encodeManifest } from "../../provider/src/manifest/codec";
+import { encodeManifest } from "../../provider/src/engine/manifest/codec";
 
 const stderr = captureStderr();
 

@@ -3,16 +3,16 @@ import { newCluster } from "./fakeSsh";
 import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { adoptCib } from "../../provider/src/adopt";
-import { explainNotStarted } from "../../provider/src/diagnosis/explain";
-import { lintRules } from "../../provider/src/lint";
-import { parseCib } from "../../provider/src/model/cib";
-import { parsePlacement } from "../../provider/src/model/placement";
-import { parseStatus } from "../../provider/src/model/status";
-import { planClusterProperties } from "../../provider/src/plan/clusterProperties";
+import { adoptCib } from "../../provider/src/cli/adopt";
+import { explainNotStarted } from "../../provider/src/inspect/diagnosis/explain";
+import { lintRules } from "../../provider/src/inspect/lint";
+import { parseCib } from "../../provider/src/pacemaker/model/cib";
+import { parsePlacement } from "../../provider/src/pacemaker/model/placement";
+import { parseStatus } from "../../provider/src/pacemaker/model/status";
+import { planClusterProperties } from "../../provider/src/pacemaker/plan/clusterProperties";
 import { clusterProperties } from "../support/provider";
-import { device, evidence } from "../lint/given";
-import { cibWith } from "../model/fixtures";
+import { device, evidence } from "../inspect/lint/given";
+import { cibWith } from "../pacemaker/model/fixtures";
 
 const stderr = captureStderr();
 

@@ -30,7 +30,7 @@ const kinds = [
   "Alert",
 ];
 
-/** The `__provider` text that every Pulumi state stores. It must never change: see provider/src/sdk/providerText.ts. */
+/** The `__provider` text that every Pulumi state stores. It must never change: see provider/src/engine/sdk/providerText.ts. */
 const golden = (kind: (typeof kinds)[number]): string =>
   readFileSync(join(__dirname, "fixtures", `${kind}.provider.txt`), "utf8");
 

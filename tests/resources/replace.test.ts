@@ -2,15 +2,15 @@ import { newCluster } from "./fakeSsh";
 import { stopsSlowly } from "./slow";
 import test, { afterEach, beforeEach, describe, mock } from "node:test";
 import assert from "node:assert/strict";
-import { holdsIn } from "../../provider/src/marks/holds";
-import { markDependentsDirty } from "../../provider/src/operations/marks/restore";
-import { reserveBatchSlot } from "../../provider/src/cluster/transaction/batchSlots";
-import { parseCib } from "../../provider/src/model/cib";
+import { holdsIn } from "../../provider/src/pacemaker/marks/holds";
+import { markDependentsDirty } from "../../provider/src/engine/changes/marks/restore";
+import { reserveBatchSlot } from "../../provider/src/pacemaker/transaction/batchSlots";
+import { parseCib } from "../../provider/src/pacemaker/model/cib";
 import type { Connection } from "../../provider/src/common/connection";
-import { cibWith } from "../model/fixtures";
+import { cibWith } from "../pacemaker/model/fixtures";
 import { floatingIp, locationConstraint, primitive, resourceGroup, stonithLevel, tag } from "../support/provider";
 import { sessionFor, setUrn } from "../support/deployment";
-import { encodeManifest } from "../../provider/src/manifest/codec";
+import { encodeManifest } from "../../provider/src/engine/manifest/codec";
 
 type Properties = Record<string, unknown>;
 

@@ -3,8 +3,8 @@ import { newCluster } from "./fakeSsh";
 import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { diskMark } from "../../provider/src/model/drbd/facts";
-import { disks, inspected, procLines, running } from "../drbd/support";
+import { diskMark } from "../../provider/src/pacemaker/model/drbd/facts";
+import { disks, inspected, procLines, running } from "../machines/replicatedDisk/support";
 import { handlersOf } from "../support/deployment";
 
 const stderr = captureStderr();

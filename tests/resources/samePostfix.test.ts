@@ -3,11 +3,11 @@ import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { isSetupProgram, postfixSetup } from "../../harness/generated/postfixSetup";
-import { unknownValue } from "../../provider/src/lifecycle/schema";
-import { assertSamePostfix } from "../../provider/src/resources/systemd/postfix/setup";
+import { unknownValue } from "../../provider/src/engine/lifecycle/schema";
+import { assertSamePostfix } from "../../provider/src/mail/service/setup";
 import { sessionFor, startRun } from "../support/deployment";
 import { postfixConfiguration, systemdResource } from "../support/provider";
-import { failed } from "../transaction/fakeCluster";
+import { failed } from "../pacemaker/transaction/fakeCluster";
 import { captureStderr } from "./captureStderr";
 import { declareResource } from "./declare";
 

@@ -1,13 +1,13 @@
 import "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseCib } from "../../provider/src/model/cib";
-import { planConstraint } from "../../provider/src/plan/constraint";
+import { parseCib } from "../../provider/src/pacemaker/model/cib";
+import { planConstraint } from "../../provider/src/pacemaker/plan/constraint";
 import { declaredConstraint } from "../../provider/src/resources/constraints/inputs";
-import { schemaFailures } from "../../provider/src/lifecycle/schema";
-import { dummy } from "../adopt/primitives";
-import { cibWith } from "../model/fixtures";
-import { resourceTypes } from "../../provider/src/resources/registry";
+import { schemaFailures } from "../../provider/src/engine/lifecycle/schema";
+import { dummy } from "../cli/adopt/primitives";
+import { cibWith } from "../pacemaker/model/fixtures";
+import { resourceTypes } from "../../provider/src/registry";
 
 const kind = resourceTypes.get("locationConstraint")!;
 

@@ -1,4 +1,4 @@
-import type { FakeCluster } from "../transaction/fakeCluster";
+import type { FakeCluster } from "../pacemaker/transaction/fakeCluster";
 
 /** Has a resource seem to run on node-02 for as long as it is to stop. Returns what ends that. */
 export function stopsSlowly(cluster: FakeCluster, id: string): () => void {

@@ -2,13 +2,13 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { withEncryptedSecrets } from "../../provider/src/handlers/encryptedSecrets";
-import type { Handlers } from "../../provider/src/handlers/handlers";
-import { unknownValue } from "../../provider/src/lifecycle/schema";
-import type { Properties } from "../../provider/src/manifest/inputs";
-import { findSecretWrappers, unwrapDeep, wrapSecret } from "../../provider/src/plugin/secrets";
-import { resourceTypes } from "../../provider/src/resources/registry";
-import { provider } from "../plugin/provider";
+import { withEncryptedSecrets } from "../../provider/src/engine/handlers/encryptedSecrets";
+import type { Handlers } from "../../provider/src/engine/handlers/handlers";
+import { unknownValue } from "../../provider/src/engine/lifecycle/schema";
+import type { Properties } from "../../provider/src/engine/manifest/inputs";
+import { findSecretWrappers, unwrapDeep, wrapSecret } from "../../provider/src/cli/plugin/secrets";
+import { resourceTypes } from "../../provider/src/registry";
+import { provider } from "../cli/plugin/provider";
 import { handlersOf, startRun } from "../support/deployment";
 import { captureStderr } from "./captureStderr";
 

@@ -4,7 +4,7 @@ import { captureStderr } from "./captureStderr";
 import test from "node:test";
 import assert from "node:assert/strict";
 import { systemdResource } from "../support/provider";
-import type { FakeUnit } from "../transaction/fakeCluster";
+import type { FakeUnit } from "../pacemaker/transaction/fakeCluster";
 
 const stderr = captureStderr();
 

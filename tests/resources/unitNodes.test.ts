@@ -1,7 +1,7 @@
 /** The nodes on which a systemd unit is stopped and disabled, and the warnings about the other nodes. */
 import { newCluster } from "./fakeSsh";
 import { captureStderr } from "./captureStderr";
-import { failed, type FakeNode } from "../transaction/fakeCluster";
+import { failed, type FakeNode } from "../pacemaker/transaction/fakeCluster";
 import test from "node:test";
 import assert from "node:assert/strict";
 import { PacemakerError } from "../../provider/src/common/errors";

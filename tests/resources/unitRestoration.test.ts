@@ -1,6 +1,6 @@
 /** What happens to systemd units when the change that requires stopping them fails. */
 import { newCluster } from "./fakeSsh";
-import { failed, type FakeNode } from "../transaction/fakeCluster";
+import { failed, type FakeNode } from "../pacemaker/transaction/fakeCluster";
 import test, { afterEach, beforeEach, describe, mock } from "node:test";
 import assert from "node:assert/strict";
 import { floatingIp, systemdResource } from "../support/provider";

@@ -24,7 +24,7 @@ function cruise(sources: Record<string, string>): { fails: boolean; rules: strin
   try {
     for (const name of [".dependency-cruiser.mjs", ".dependency-cruiser.runtime.mjs"])
       write(name, readFileSync(join(repo, name), "utf8"));
-    write("node_modules/zod/index.js", "");
+    for (const name of ["zod", "@pulumi/pulumi"]) write(`node_modules/${name}/index.js`, "");
     for (const [path, text] of Object.entries(sources)) write(`provider/src/${path}`, text);
     const depcruise = join(repo, "node_modules/.bin/depcruise");
     const runs = lintCalls.map((args) => spawnSync(depcruise, args, { cwd: root, encoding: "utf8" }));
@@ -42,31 +42,41 @@ const declaresType = "export interface Used { id: string }";
 const importsType = (path: string): string => `import type { Used } from "${path}"; export type User = Used;`;
 const loads = (path: string): string => `import * as used from "${path}"; export const user = used;`;
 
-test("a type may be imported from a lower layer, and from a package that a program must not load", () => {
+test("a type may be imported from a lower floor, and from a package that a program must not load", () => {
   const result = cruise({
-    "cluster/a.ts": declaresType,
-    "session/b.ts": importsType("../cluster/a"),
+    "pacemaker/a.ts": declaresType,
+    "mail/b.ts": importsType("../pacemaker/a"),
     "index.ts": importsType("zod"),
   });
   assert.deepEqual(result, { fails: false, rules: [] });
 });
 
-test("the lint refuses a type from a higher layer, and one from a folder without a layer", () => {
+test("the lint refuses a type from a higher floor, and one from a folder without a floor", () => {
   const result = cruise({
-    "session/a.ts": declaresType,
-    "cluster/b.ts": importsType("../session/a"),
+    "mail/a.ts": declaresType,
+    "pacemaker/b.ts": importsType("../mail/a"),
     "unlisted/c.ts": declaresType,
-    "commands/d.ts": importsType("../unlisted/c"),
+    "cli/d.ts": importsType("../unlisted/c"),
   });
-  assert.deepEqual(result, { fails: true, rules: ["layer-cluster", "folder-without-layer"] });
+  assert.deepEqual(result, { fails: true, rules: ["floor-pacemaker", "folder-without-floor"] });
 });
 
 test("the lint refuses a program that loads zod, and modules that import each other", () => {
   const result = cruise({
-    "index.ts": loads("./sdk/a"),
-    "sdk/a.ts": loads("zod"),
-    "model/b.ts": importsType("./c"),
-    "model/c.ts": `${loads("./b")}\n${declaresType}`,
+    "index.ts": loads("./resources/a"),
+    "resources/a.ts": loads("zod"),
+    "common/b.ts": importsType("./c"),
+    "common/c.ts": `${loads("./b")}\n${declaresType}`,
   });
   assert.deepEqual(result, { fails: true, rules: ["no-circle", "program-loads-no-provider"] });
+});
+
+test("the lint refuses pure code that imports code with effects, and handlers that load Pulumi's SDK", () => {
+  const result = cruise({
+    "ssh/a.ts": declaresType,
+    "mail/queues/model/b.ts": importsType("../../../ssh/a"),
+    "provider.ts": loads("./resources/c"),
+    "resources/c.ts": loads("@pulumi/pulumi"),
+  });
+  assert.deepEqual(result, { fails: true, rules: ["pure-has-no-effects", "pulumi-only-at-the-edge"] });
 });

@@ -47,7 +47,7 @@ suite("the selection of test files", () => {
   test("can be narrowed to a group, or to parts of paths", () => {
     assert.deepEqual(select(files, ["fast"], false), { fast, cluster: [] });
     assert.deepEqual(select(files, ["cluster"], false).fast, []);
-    assert.deepEqual(select(files, ["./tests/pcs", "rare"], false), { fast: [fast[0]], cluster: [rare] });
+    assert.deepEqual(select(files, ["./tests/pacemaker/pcs", "rare"], false), { fast: [fast[0]], cluster: [rare] });
     assert.throws(() => select(files, ["cib", "typo"], false), { message: 'No test file has "typo" in its path.' });
   });
 

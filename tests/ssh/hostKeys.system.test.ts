@@ -4,7 +4,7 @@ import { execFile, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Connection } from "../../provider/src/common/connection";
-import { run } from "../../provider/src/commands/run";
+import { run } from "../../provider/src/cli/run";
 import { endpointOf } from "../../provider/src/ssh/endpoint";
 import { createPool } from "../../provider/src/ssh/pool";
 import { fetchHostKey } from "../../provider/src/ssh/presentedKeys";
@@ -78,7 +78,7 @@ describe("host-keys", () => {
   });
 
   test("runs as a program that exits by itself, with help and exit codes", async () => {
-    const main = join(__dirname, "../../provider/src/commands/main.ts");
+    const main = join(__dirname, "../../provider/src/cli/main.ts");
     const start = (...argv: string[]) => promisify(execFile)(process.execPath, ["--import", "tsx", main, ...argv]);
     const [help, own, keys, wrong] = await Promise.all([
       start("--help"),

@@ -1,7 +1,7 @@
 /** The context that the CLI's functions take, for tests that call them directly. */
-import type { Cli } from "../../provider/src/commands/command";
-import { resourceTypes } from "../../provider/src/resources/registry";
-import { Deployment } from "../../provider/src/lifecycle/deployment";
+import type { Cli } from "../../provider/src/cli/command";
+import { resourceTypes } from "../../provider/src/registry";
+import { Deployment } from "../../provider/src/engine/lifecycle/deployment";
 import { createPool, type Pool } from "../../provider/src/ssh/pool";
 
 /** Creates the context of one command. A test that connects must close the pool. */

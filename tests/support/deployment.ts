@@ -1,12 +1,12 @@
 /** The deployment that a test file works with. It reaches nodes over SSH, unless the test gives it another transport. */
-import type { OpenHost } from "../../provider/src/cluster/nodes/nodeSet";
+import type { OpenHost } from "../../provider/src/pacemaker/nodes/nodeSet";
 import type { Connection } from "../../provider/src/common/connection";
 import type { MessageSink } from "../../provider/src/common/reporter";
-import { createHandlers, type Handlers } from "../../provider/src/handlers/handlers";
-import { resourceTypes } from "../../provider/src/resources/registry";
-import { ChangedResources } from "../../provider/src/lifecycle/changedResources";
-import type { ClusterSession } from "../../provider/src/session/clusterSession";
-import { Deployment } from "../../provider/src/lifecycle/deployment";
+import { createHandlers, type Handlers } from "../../provider/src/engine/handlers/handlers";
+import { resourceTypes } from "../../provider/src/registry";
+import { ChangedResources } from "../../provider/src/engine/lifecycle/changedResources";
+import type { ClusterSession } from "../../provider/src/engine/session/clusterSession";
+import { Deployment } from "../../provider/src/engine/lifecycle/deployment";
 import { createPool } from "../../provider/src/ssh/pool";
 import { PacemakerError } from "../../provider/src/common/errors";
 

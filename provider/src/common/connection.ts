@@ -64,7 +64,7 @@ export function agentSocketOf(connection: Connection): string | undefined {
 /**
  * Whether two connections have a host in common. If both use jump hosts, they must also have a jump host in common,
  * because the same private address can be a different machine behind another jump host. This is only a guess for code
- * that cannot ask the cluster (session/sameCluster.ts), and must never decide a delete.
+ * that cannot ask the cluster (engine/session/sameCluster.ts), and must never decide a delete.
  */
 export function haveCommonHost({ hosts = [], proxy }: Partial<Connection>, other: Connection): boolean {
   return (

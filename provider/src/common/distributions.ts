@@ -64,7 +64,7 @@ export interface Distribution {
 }
 
 export const { debian, rhel } = JSON.parse(
-  readNodeScript(join(__dirname, "../python/pulumi_pacemaker"), "distributions.json"),
+  readNodeScript(join(__dirname, "../node/pulumi_pacemaker"), "distributions.json"),
 ) as Readonly<Record<"debian" | "rhel", Distribution>>;
 
 /** A machine belongs to the first family whose `packageTool` it has. */

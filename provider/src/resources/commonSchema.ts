@@ -1,6 +1,15 @@
 /** Schemas of the inputs that several resource types share. */
-import { adopt, connection, flag, id, interval, maxDisruption, metaAttributes, timeouts } from "../lifecycle/schema";
-import { verifySchema } from "./primitives/verify";
+import {
+  adopt,
+  connection,
+  flag,
+  id,
+  interval,
+  maxDisruption,
+  metaAttributes,
+  timeouts,
+} from "../engine/lifecycle/schema";
+import { verifySchema } from "./primitive/verify";
 
 /** The inputs shared by the resource types that manage a resource element in the CIB. */
 export const objectSchema = {

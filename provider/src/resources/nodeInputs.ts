@@ -1,13 +1,13 @@
-/** Where the inputs of each resource type name cluster nodes. lifecycle/namedNodes.ts checks these names. */
-import { holdsUnknown } from "../lifecycle/schema";
-import type { Properties } from "../manifest/inputs";
-import type { NodeInputs } from "../manifest/typeFacts";
-import { type XmlElement, children } from "../model/xml";
-import { formatRule } from "../model/ruleText";
-import { nodesInRule, nodesInDelays, nodesInFenceOptions } from "../model/nodeNames";
-import type { DefaultsScope } from "../pcs/commands";
-import { findDefaultsSet } from "../plan/defaults";
-import { readFencingLevels } from "../plan/stonithLevel";
+/** Where the inputs of each resource type name cluster nodes. engine/lifecycle/namedNodes.ts checks these names. */
+import { holdsUnknown } from "../engine/lifecycle/schema";
+import type { Properties } from "../engine/manifest/inputs";
+import type { NodeInputs } from "../engine/manifest/typeFacts";
+import { type XmlElement, children } from "../pacemaker/model/xml";
+import { formatRule } from "../pacemaker/model/ruleText";
+import { nodesInRule, nodesInDelays, nodesInFenceOptions } from "../pacemaker/model/nodeNames";
+import type { DefaultsScope } from "../pacemaker/pcs/commands";
+import { findDefaultsSet } from "../pacemaker/plan/defaults";
+import { readFencingLevels } from "../pacemaker/plan/stonithLevel";
 
 /** Returns the strings in a value or a list. Values that are absent or still unknown are omitted. */
 const knownStrings = (value: unknown): string[] =>

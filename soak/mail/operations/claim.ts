@@ -6,8 +6,8 @@ import { issuedSerial, readAlerts, serialCommand, servedSerial } from "../../../
 import { leaderOf } from "../../../lab/cgroups";
 import { capture } from "../../../lab/command";
 import { waitUntil } from "../../../lab/wait";
-import type { Answers } from "../../../provider/src/commands/explain/answer";
-import type { CheckResult } from "../../../provider/src/commands/explain/check";
+import type { Answers } from "../../../provider/src/cli/explain/answer";
+import type { CheckResult } from "../../../provider/src/cli/explain/check";
 import { activeNode, onCluster, type Site } from "./site";
 
 /** A takeover needs a fraction of this, also on a busy machine. */

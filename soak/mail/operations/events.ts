@@ -5,7 +5,7 @@ import { adminHost, forNode, nodes, offerNodePackages, pathOn, runOn } from "../
 import type { Random } from "../../../harness/random";
 import { cutNode, healNode, rebuildMachine } from "../../../lab";
 import { capture } from "../../../lab/command";
-import { drillKinds } from "../../../provider/src/commands/drill/report";
+import { drillKinds } from "../../../provider/src/cli/drill/report";
 import { onCluster, type Site } from "./site";
 import { waitUntil } from "../../../lab/wait";
 

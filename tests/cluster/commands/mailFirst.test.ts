@@ -1,4 +1,4 @@
-/** `explain` and `status` begin with mail, also after a power cut. tests/onCall/mail.test.ts has the variants. */
+/** `explain` and `status` begin with mail, also after a power cut. tests/inspect/onCall/mail.test.ts has the variants. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually, freshLab, makeProject, oneSuite, succeeded } from "../../../harness/cluster";

@@ -1,4 +1,4 @@
-/** `standby` and `unstandby` on a relay of two nodes. tests/onCall/standby.test.ts has further refusals. */
+/** `standby` and `unstandby` on a relay of two nodes. tests/inspect/onCall/standby.test.ts has further refusals. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { epoch, succeeded } from "../../../harness/cluster";

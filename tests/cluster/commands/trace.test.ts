@@ -1,4 +1,4 @@
-/** `trace` on the lines that a real Postfix writes. tests/python/test_trace.py has the variants of logs. */
+/** `trace` on the lines that a real Postfix writes. tests/node/test_trace.py has the variants of logs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually, freshLab, oneSuite, onNode } from "../../../harness/cluster";

@@ -5,10 +5,10 @@ import { configuration, freshFileCluster, makeProject, oneSuite } from "../../..
 import { ours } from "../../../harness/commands/command";
 import { program } from "../../../harness/postfix/stack";
 import type { Lab } from "../../../lab";
-import { markedAddresses } from "../../../provider/src/marks/earlyTakeover";
-import { parseCib } from "../../../provider/src/model/cib";
-import { findResourcesThatNeedFencing } from "../../../provider/src/model/startupFencing";
-import { descendants, parseXml } from "../../../provider/src/model/xml";
+import { markedAddresses } from "../../../provider/src/pacemaker/marks/earlyTakeover";
+import { parseCib } from "../../../provider/src/pacemaker/model/cib";
+import { findResourcesThatNeedFencing } from "../../../provider/src/pacemaker/model/startupFencing";
+import { descendants, parseXml } from "../../../provider/src/pacemaker/model/xml";
 import { assertRefused, assertUpToDate, createXml, declare, deploy, previewOf, primitive, shell } from "./helpers";
 
 const waiting = { listeningPorts: [], requires: ["opendkim"], healthCheck: { network: true } };

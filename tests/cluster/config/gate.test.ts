@@ -17,7 +17,7 @@ import { ours } from "../../../harness/commands/command";
 import { blockOf } from "../../../harness/commands/manual";
 import { program } from "../../../harness/postfix/stack";
 import type { Lab } from "../../../lab";
-import { machineScript } from "../../../provider/src/cluster/machines/scripts";
+import { machineScript } from "../../../provider/src/machines/setup/scripts";
 import {
   assertRefused,
   assertUpToDate,

@@ -1,7 +1,7 @@
 /** The preview reports invalid inputs before anything is changed. tests/resources has the full tables of messages. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { invalidRules, validRules } from "../../model/ruleCases";
+import { invalidRules, validRules } from "../../pacemaker/model/ruleCases";
 import {
   configuration,
   epoch,

@@ -1,7 +1,7 @@
 /** Helpers for the file-backed and the live tests of promotable clones. */
 import { type Lab } from "../../../lab";
 import { cibText } from "../../../harness/cluster";
-import { parseCib } from "../../../provider/src/model/cib";
+import { parseCib } from "../../../provider/src/pacemaker/model/cib";
 
 export const database = (monitor?: string, promotedMax?: number) => `
 const db = new pacemaker.Primitive("db", { connection, agent: "ocf:pacemaker:Stateful"${monitor ? `, operations: { monitor: ${monitor} }` : ""} });

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab } from "../../../lab";
-import { parseInspection, type ClusterInspection } from "../../../provider/src/diagnosis/inspectCluster";
-import { parseStatus } from "../../../provider/src/model/status";
-import { explainAsJson } from "../../onCall/situations";
+import { parseInspection, type ClusterInspection } from "../../../provider/src/inspect/diagnosis/inspectCluster";
+import { parseStatus } from "../../../provider/src/pacemaker/model/status";
+import { explainAsJson } from "../../inspect/onCall/situations";
 import { takenOverWhole } from "../../../harness/commands/adoptedProject";
 import {
   makeProject,

@@ -1,7 +1,7 @@
 /** Asks the scheduler where resources would run after some commands, on a copy of the CIB. */
 import type { Lab } from "../../../lab";
 import { sh } from "../../../harness/postfix/stack";
-import { parseStatus } from "../../../provider/src/model/status";
+import { parseStatus } from "../../../provider/src/pacemaker/model/status";
 
 export const location = (resource: string, node: string, score: number | string) =>
   `cibadmin --create --scope constraints --xml-text '<rsc_location id="${resource}-${node}" rsc="${resource}" node="${node}" score="${score}"/>'`;

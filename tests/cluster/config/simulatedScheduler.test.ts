@@ -1,4 +1,4 @@
-/** Compares the scheduler of tests/python/simulation with crm_simulate, on the configuration of a real SmtpStack. */
+/** Compares the scheduler of tests/node/simulation with crm_simulate, on the configuration of a real SmtpStack. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
@@ -32,8 +32,8 @@ function simulation({ nodes }: Case): string {
 onFileCluster(oneSuite("bookworm"), "the simulated scheduler", (lab) => {
   test("places the address where Pacemaker does", async (t) => {
     t.after(() => onEveryNode(lab(), "rm -rf /usr/lib/ocf/*/pulumi-pacemaker /etc/systemd/system/postfix*.d"));
-    const env = { ...process.env, PYTHONPATH: join(REPO, "provider/src/python") };
-    const options = { cwd: join(REPO, "tests/python"), env, encoding: "utf8" } as const;
+    const env = { ...process.env, PYTHONPATH: join(REPO, "provider/src/node") };
+    const options = { cwd: join(REPO, "tests/node"), env, encoding: "utf8" } as const;
     const all = JSON.parse(execFileSync("python3", ["-B", "-m", "simulation.placements"], options));
     const project = await makeProject(t, lab(), { program: "" });
     for (const [standby, cases] of Object.entries<Case[]>(all)) {

@@ -14,7 +14,7 @@ import {
   type Project,
 } from "../../../harness/cluster";
 import { oursIn } from "../../../harness/commands/command";
-import { revealExportedSecrets } from "../../../provider/src/commands/connection";
+import { revealExportedSecrets } from "../../../provider/src/cli/connection";
 import { assertUpToDate, declare, deploy, dummy, previewOf } from "./helpers";
 
 const program = (relayhost: string): string =>

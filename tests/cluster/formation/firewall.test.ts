@@ -1,10 +1,10 @@
-/** `openFirewall` with Debian's firewalld and ufw. tests/formation/firewall.test.ts has the variants. */
+/** `openFirewall` with Debian's firewalld and ufw. tests/machines/formation/firewall.test.ts has the variants. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { execOnNode, type Lab } from "../../../lab";
-import { closeRule, inspectFirewall, openRule, shareRule } from "../../../provider/src/cluster/machines/firewall";
-import { isListed, rulesFor } from "../../../provider/src/model/firewall";
-import { findMissingRules } from "../../../provider/src/operations/replicationPort";
+import { closeRule, inspectFirewall, openRule, shareRule } from "../../../provider/src/machines/setup/firewall";
+import { isListed, rulesFor } from "../../../provider/src/machines/model/firewall";
+import { findMissingRules } from "../../../provider/src/machines/replicatedDisk/replicationPort";
 import type { Host } from "../../../provider/src/ssh/exec";
 import { freshMachines, onEveryNode, oneSuite, succeeded } from "../../../harness/cluster";
 import { installFirewall } from "./firewallPackages";

@@ -42,7 +42,7 @@ const ownPort = "links: [{ mcastport: 6000 }]";
 const programOf = (inputs = `transport: { ${ownPort} }`, identity = named([1, 2])): string =>
   clusterProgram([], `${identity}, ${inputs}`, noFencing + smtpAfterFencing());
 
-/** These are the refusals that depend on what the scripts on the machines report. tests/formation has the others. */
+/** These are the refusals that depend on what the scripts on the machines report. tests/machines/formation has the others. */
 async function assertUnfitMachinesAreRefused(lab: Lab, project: Project): Promise<void> {
   const machineState = () =>
     onEveryNode(lab, "pidof corosync; md5sum /etc/corosync/corosync.conf; ls /var/lib/pulumi-pacemaker 2>&1 || true");

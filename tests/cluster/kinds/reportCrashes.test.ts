@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startNode, stopNode, waitMissed, waitOnline } from "../../../lab";
-import { onFailShellFunction } from "../../../provider/src/pcs/onFail";
+import { onFailShellFunction } from "../../../provider/src/pacemaker/pcs/onFail";
 import {
   eventually,
   failedWith,

@@ -1,11 +1,11 @@
 /** Asks the provider why resources do not run, and creates such causes in the CIB. */
 import assert from "node:assert/strict";
 import { execOnNode, type Lab } from "../../../lab";
-import { collectEvidence } from "../../../provider/src/diagnosis/collectEvidence";
-import { explainNotStarted } from "../../../provider/src/diagnosis/explain";
-import { observe } from "../../../provider/src/cluster/cibReader";
+import { collectEvidence } from "../../../provider/src/inspect/diagnosis/collectEvidence";
+import { explainNotStarted } from "../../../provider/src/inspect/diagnosis/explain";
+import { observe } from "../../../provider/src/pacemaker/cib/cibReader";
 import { sessionFor } from "../../support/deployment";
-import type { ClusterSession } from "../../../provider/src/session/clusterSession";
+import type { ClusterSession } from "../../../provider/src/engine/session/clusterSession";
 
 /** The lab's cluster, as a user's commands reach it, without ssh between. */
 export function clusterAs(lab: Lab, user = "root"): ClusterSession {

@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stopNode } from "../../../lab";
-import { removePrimitive } from "../../../provider/src/operations/delete";
-import { transact } from "../../../provider/src/cluster/transaction/transact";
+import { removePrimitive } from "../../../provider/src/engine/changes/delete";
+import { transact } from "../../../provider/src/pacemaker/transaction/transact";
 import type { PacemakerError } from "../../../provider/src/common/errors";
-import { setMeta } from "../../../provider/src/pcs/commands";
-import { observe } from "../../../provider/src/cluster/cibReader";
+import { setMeta } from "../../../provider/src/pacemaker/pcs/commands";
+import { observe } from "../../../provider/src/pacemaker/cib/cibReader";
 import { eventually, isControllerIdle, oneSuite, onLab, onNode, statuses } from "../../../harness/cluster";
 import { clusterAs, commandsIn, diagnose, dummy, meta, modify } from "./causes";
 

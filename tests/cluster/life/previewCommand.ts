@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { cliPreviewVariable } from "../../../provider/src/pulumi/host";
+import { cliPreviewVariable } from "../../../provider/src/engine/pulumi/host";
 import { labConnection, succeeded, type Outcome, type Project } from "../../../harness/cluster";
 import { oursIn } from "../../../harness/commands/command";
 import type { Effects } from "../../../harness/life/happened";

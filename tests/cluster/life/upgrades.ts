@@ -35,8 +35,8 @@ import {
   sh,
   waitForResults,
 } from "../../../harness/postfix/stack";
-import { hasStickiness } from "../../../provider/src/marks/stickiness";
-import { parseCib } from "../../../provider/src/model/cib";
+import { hasStickiness } from "../../../provider/src/pacemaker/marks/stickiness";
+import { parseCib } from "../../../provider/src/pacemaker/model/cib";
 import { resourcesOf, stateFor } from "./golden";
 import { newCredentials, type Credentials } from "./golden/credentials";
 import {

@@ -9,13 +9,13 @@ import { test } from "node:test";
 import { newInstallation, type Installation } from "../../../harness/postfix/installation";
 import { Random } from "../../../harness/random";
 import { labObstacles, obstaclesMessage } from "../../../lab";
-import { readNodeReleases } from "../../../provider/src/adopt/postfix/nodeReleases";
-import { serverOverSsh } from "../../../provider/src/adopt/postfix/server";
-import { expandParameter } from "../../../provider/src/postfix/expansion";
-import { editMainCf, parseMainCf, type MainChanges } from "../../../provider/src/postfix/mainCf";
-import { editMasterCf } from "../../../provider/src/postfix/masterCf";
-import { isInternalParameter } from "../../../provider/src/postfix/versionDefaults";
-import { adoptFake, adoptServer } from "../../adopt/postfixServer";
+import { readNodeReleases } from "../../../provider/src/cli/adopt/postfix/nodeReleases";
+import { serverOverSsh } from "../../../provider/src/cli/adopt/postfix/server";
+import { expandParameter } from "../../../provider/src/mail/configuration/model/expansion";
+import { editMainCf, parseMainCf, type MainChanges } from "../../../provider/src/mail/configuration/model/mainCf";
+import { editMasterCf } from "../../../provider/src/mail/configuration/model/masterCf";
+import { isInternalParameter } from "../../../provider/src/mail/comparison/model/versionDefaults";
+import { adoptFake, adoptServer } from "../../cli/adopt/postfixServer";
 import {
   commonSettings,
   dialogues,
@@ -112,7 +112,7 @@ test("an adopted Postfix answers as the server", needsRoot, async (t) => {
   for (const [title, restriction] of Object.entries(restrictions))
     await t.test(`Postfix 2.10 that ${title}`, async () => {
       const adopted = await adoptFake({
-        defaults: read("../../adopt/fixtures/postfix-2.10.1.cf"),
+        defaults: read("../../cli/adopt/fixtures/postfix-2.10.1.cf"),
         main: `${commonSettings}\n${restriction}`,
         master: services,
         files: { "/etc/postfix/senders": tables.senders },

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { newInstallation } from "../../../harness/postfix/installation";
 import { labObstacles, obstaclesMessage } from "../../../lab";
-import { adoptPostfix } from "../../../provider/src/adopt/postfix";
-import { formatListing } from "../../../provider/src/adopt/postfix/listing";
-import { serverOverSsh } from "../../../provider/src/adopt/postfix/server";
+import { adoptPostfix } from "../../../provider/src/cli/adopt/postfix";
+import { formatListing } from "../../../provider/src/cli/adopt/postfix/listing";
+import { serverOverSsh } from "../../../provider/src/cli/adopt/postfix/server";
 
 const obstacles = labObstacles();
 const needsRoot = { skip: obstacles.length > 0 && obstaclesMessage(obstacles) };

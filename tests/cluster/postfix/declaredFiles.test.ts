@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { newInstallation, type Installation } from "../../../harness/postfix/installation";
 import { labObstacles, obstaclesMessage } from "../../../lab";
-import { resourceTypes } from "../../../provider/src/resources/registry";
+import { resourceTypes } from "../../../provider/src/registry";
 import type { Host } from "../../../provider/src/ssh/exec";
 import { startRun } from "../../support/deployment";
 

@@ -4,9 +4,9 @@ import { test } from "node:test";
 import { newInstallation, type Installation } from "../../../harness/postfix/installation";
 import { labObstacles, obstaclesMessage } from "../../../lab";
 import { pythonCommand } from "../../../provider/src/common/python";
-import { postfixCheckScript } from "../../../provider/src/postfix/check";
-import { findSetupDifferences } from "../../../provider/src/postfix/setupDifferences";
-import { postfixSetupScript, type PostfixSetup } from "../../../provider/src/postfix/sync";
+import { postfixCheckScript } from "../../../provider/src/mail/configuration/model/check";
+import { findSetupDifferences } from "../../../provider/src/mail/comparison/model/setupDifferences";
+import { postfixSetupScript, type PostfixSetup } from "../../../provider/src/mail/comparison/model/sync";
 
 const obstacles = labObstacles();
 const needsRoot = { skip: obstacles.length > 0 && obstaclesMessage(obstacles) };

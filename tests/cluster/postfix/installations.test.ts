@@ -5,11 +5,11 @@ import { test } from "node:test";
 import { isSetupProgram } from "../../../harness/generated/postfixSetup";
 import { newInstallation, settleDefaults, type Installation } from "../../../harness/postfix/installation";
 import { labObstacles, obstaclesMessage } from "../../../lab";
-import { writeRevisionCommand } from "../../../provider/src/cluster/nodes/fileRevisions";
+import { writeRevisionCommand } from "../../../provider/src/pacemaker/nodes/fileRevisions";
 import { pythonCommand } from "../../../provider/src/common/python";
-import { findSetupDifferences } from "../../../provider/src/postfix/setupDifferences";
-import { postfixSetupScript, type PostfixSetup } from "../../../provider/src/postfix/sync";
-import { assertSamePostfix } from "../../../provider/src/resources/systemd/postfix/setup";
+import { findSetupDifferences } from "../../../provider/src/mail/comparison/model/setupDifferences";
+import { postfixSetupScript, type PostfixSetup } from "../../../provider/src/mail/comparison/model/sync";
+import { assertSamePostfix } from "../../../provider/src/mail/service/setup";
 import { declareResource } from "../../resources/declare";
 import { sessionFor } from "../../support/deployment";
 

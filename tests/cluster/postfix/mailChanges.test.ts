@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { labDown } from "../../../lab";
 import { bringUp, failedWith, makeProject, oneSuite, onEveryNode, succeeded, withOnly } from "../../../harness/cluster";
 import { addressNode, everywhere } from "../../../harness/postfix/stack";
-import type { DryRunReport } from "../../../provider/src/commands/preview/report";
+import type { DryRunReport } from "../../../provider/src/cli/preview/report";
 import { runPreviewCommand } from "../life/previewCommand";
 
 const suite = oneSuite("bookworm");

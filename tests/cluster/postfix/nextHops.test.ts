@@ -1,4 +1,4 @@
-/** A next hop that refuses a node. tests/python/test_next_hops.py has the variants of the replies and of the pauses. */
+/** A next hop that refuses a node. tests/node/test_next_hops.py has the variants of the replies and of the pauses. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab } from "../../../lab";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { newInstallation } from "../../../harness/postfix/installation";
 import { labObstacles, obstaclesMessage } from "../../../lab";
-import { programOf } from "../../../provider/src/python/program";
+import { programOf } from "../../../provider/src/node/program";
 
 const obstacles = labObstacles();
 const needsRoot = { skip: obstacles.length > 0 && obstaclesMessage(obstacles) };

@@ -2,13 +2,13 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { labDown, labReset, type Lab } from "../../../lab";
-import type { FilesNode } from "../../../provider/src/files/inspect";
-import type { TrialFinding } from "../../../provider/src/files/trial";
-import { editMainCf, type MainChanges } from "../../../provider/src/postfix/mainCf";
-import { editMasterCf, type MasterChanges } from "../../../provider/src/postfix/masterCf";
-import { planMail } from "../../../provider/src/postfix/relay/plan";
-import { planExpectFile, type Expectation } from "../../../provider/src/postfix/trial/policy";
-import { postfixTrial } from "../../../provider/src/resources/files/postfixTrial";
+import type { FilesNode } from "../../../provider/src/engine/files/inspect";
+import type { TrialFinding } from "../../../provider/src/engine/files/trial";
+import { editMainCf, type MainChanges } from "../../../provider/src/mail/configuration/model/mainCf";
+import { editMasterCf, type MasterChanges } from "../../../provider/src/mail/configuration/model/masterCf";
+import { planMail } from "../../../provider/src/mail/relay/model/plan";
+import { planExpectFile, type Expectation } from "../../../provider/src/mail/configuration/model/policy";
+import { postfixTrial } from "../../../provider/src/mail/configuration/trial";
 import { bringUp, oneSuite, onNode } from "../../../harness/cluster";
 import { tls } from "../../../harness/postfix/stack";
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
 import { test } from "node:test";
-import type { Answers } from "../../../provider/src/commands/explain/answer";
+import type { Answers } from "../../../provider/src/cli/explain/answer";
 import {
   epoch,
   eventually,

@@ -6,12 +6,12 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { newInstallation } from "../../../harness/postfix/installation";
 import { labObstacles, obstaclesMessage } from "../../../lab";
-import { refusalTables } from "../../../provider/src/postfix/refusals";
+import { refusalTables } from "../../../provider/src/mail/configuration/model/refusals";
 
 const obstacles = labObstacles();
 const needsRoot = { skip: obstacles.length > 0 && obstaclesMessage(obstacles) };
 
-const cases = readFileSync(join(__dirname, "../../agreement/refusals.json"), "utf8");
+const cases = readFileSync(join(__dirname, "../../node/agreement/refusals.json"), "utf8");
 const { kept, returned } = JSON.parse(cases) as Record<"kept" | "returned", string[]>;
 
 const from = (server: string, reasons: readonly string[]) => reasons.map((one) => `5.7.1 host ${server} ${one}`);
@@ -21,7 +21,7 @@ const notFound = (name: string) =>
 test("a drain leaves only a refused recipient to the node's own filter", needsRoot, async (t) => {
   const { sh, exec } = await newInstallation(t, "bookworm", "node-01");
   const code = "from pulumi_pacemaker.postfix.returns import recipient_table; print(recipient_table())";
-  const cwd = join(__dirname, "../../../provider/src/python");
+  const cwd = join(__dirname, "../../../provider/src/node");
   await sh("cat >/etc/postfix/recipients", execFileSync("python3", ["-Bc", code], { cwd, encoding: "utf8" }));
   const statuses = [...from("hop.example.org[192.0.2.1]", [...kept, ...returned]), notFound("dest.test")];
   const { stdout } = await exec(["postmap", "-fq", "-", "regexp:/etc/postfix/recipients"], `${statuses.join("\n")}\n`);

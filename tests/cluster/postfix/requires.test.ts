@@ -1,7 +1,7 @@
 /** A milter comes and goes in a running stack, while a client sends mail. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Answers } from "../../../provider/src/commands/explain/answer";
+import type { Answers } from "../../../provider/src/cli/explain/answer";
 import { emptyMailboxes } from "../../../harness/mail/census";
 import { startSender } from "../../../harness/mail/sender";
 import { declare, deploy, previewOf } from "../config/helpers";

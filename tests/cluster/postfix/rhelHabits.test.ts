@@ -4,11 +4,11 @@ import { test, type TestContext } from "node:test";
 import { newInstallation, type Installation } from "../../../harness/postfix/installation";
 import { labObstacles, obstaclesMessage, variantCommand } from "../../../lab";
 import { pythonCommand } from "../../../provider/src/common/python";
-import type { FilesNode } from "../../../provider/src/files/inspect";
-import type { TrialFinding } from "../../../provider/src/files/trial";
-import { findSetupDifferences } from "../../../provider/src/postfix/setupDifferences";
-import { postfixSetupScript, type PostfixSetup } from "../../../provider/src/postfix/sync";
-import { postfixTrial } from "../../../provider/src/resources/files/postfixTrial";
+import type { FilesNode } from "../../../provider/src/engine/files/inspect";
+import type { TrialFinding } from "../../../provider/src/engine/files/trial";
+import { findSetupDifferences } from "../../../provider/src/mail/comparison/model/setupDifferences";
+import { postfixSetupScript, type PostfixSetup } from "../../../provider/src/mail/comparison/model/sync";
+import { postfixTrial } from "../../../provider/src/mail/configuration/trial";
 
 const obstacles = labObstacles();
 const needsRoot = { skip: obstacles.length > 0 && obstaclesMessage(obstacles) };

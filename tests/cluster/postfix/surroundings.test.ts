@@ -3,12 +3,16 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { newInstallation, settleDefaults, type Installation } from "../../../harness/postfix/installation";
 import { labObstacles, obstaclesMessage } from "../../../lab";
-import { adoptPostfix } from "../../../provider/src/adopt/postfix";
-import { formatListing } from "../../../provider/src/adopt/postfix/listing";
-import { serverOverSsh } from "../../../provider/src/adopt/postfix/server";
+import { adoptPostfix } from "../../../provider/src/cli/adopt/postfix";
+import { formatListing } from "../../../provider/src/cli/adopt/postfix/listing";
+import { serverOverSsh } from "../../../provider/src/cli/adopt/postfix/server";
 import { pythonCommand } from "../../../provider/src/common/python";
-import { findSetupDifferences } from "../../../provider/src/postfix/setupDifferences";
-import { postfixSetupScript, type PlannedSettings, type PostfixSetup } from "../../../provider/src/postfix/sync";
+import { findSetupDifferences } from "../../../provider/src/mail/comparison/model/setupDifferences";
+import {
+  postfixSetupScript,
+  type PlannedSettings,
+  type PostfixSetup,
+} from "../../../provider/src/mail/comparison/model/sync";
 import type { Host } from "../../../provider/src/ssh/exec";
 
 const obstacles = labObstacles();

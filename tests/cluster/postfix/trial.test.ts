@@ -5,12 +5,12 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { execOnNode, labDown, labReset, type Lab } from "../../../lab";
-import type { FilesNode } from "../../../provider/src/files/inspect";
-import type { TrialFinding } from "../../../provider/src/files/trial";
-import { editMainCf, type MainChanges } from "../../../provider/src/postfix/mainCf";
-import { editMasterCf, type MasterChanges } from "../../../provider/src/postfix/masterCf";
-import { postfixTrial } from "../../../provider/src/resources/files/postfixTrial";
-import type { ServerExpectation } from "../../../provider/src/postfix/trial/expectation";
+import type { FilesNode } from "../../../provider/src/engine/files/inspect";
+import type { TrialFinding } from "../../../provider/src/engine/files/trial";
+import { editMainCf, type MainChanges } from "../../../provider/src/mail/configuration/model/mainCf";
+import { editMasterCf, type MasterChanges } from "../../../provider/src/mail/configuration/model/masterCf";
+import { postfixTrial } from "../../../provider/src/mail/configuration/trial";
+import type { ServerExpectation } from "../../../provider/src/mail/configuration/model/expectation";
 import { postfixConfiguration } from "../../support/provider";
 import { bringUp, eventually, linesInLogs, oneSuite, onNode } from "../../../harness/cluster";
 import { startRun } from "../../support/deployment";

@@ -4,9 +4,9 @@ import { after, before, describe, test } from "node:test";
 import { onNode } from "../../../harness/cluster";
 import { testLabName } from "../../../harness/cluster/labs";
 import { execOnNode, labDown, labUp, type Lab } from "../../../lab";
-import type { FilesNode } from "../../../provider/src/files/inspect";
-import type { TrialFinding } from "../../../provider/src/files/trial";
-import { postfixTrial } from "../../../provider/src/resources/files/postfixTrial";
+import type { FilesNode } from "../../../provider/src/engine/files/inspect";
+import type { TrialFinding } from "../../../provider/src/engine/files/trial";
+import { postfixTrial } from "../../../provider/src/mail/configuration/trial";
 
 const machines = [
   { title: "Debian 12", suite: "bookworm", unit: "postfix@-.service" },

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { after, before, beforeEach, describe, test, type TestContext } from "node:test";
 import { execOnNode, labDown, labReset, type Lab } from "../../../lab";
 import { quoteArgv } from "../../../provider/src/common/quote";
-import { intakeProgram, type Intake, type IntakeRequest } from "../../../provider/src/postfix/intake";
+import { intakeProgram, type Intake, type IntakeRequest } from "../../../provider/src/mail/intake/model/intake";
 import { readOnlyQueue } from "../../../harness/intake/conditions";
 import { useNameServer } from "../../../harness/intake/configure";
 import { databaseTable, installDatabase } from "../../../harness/intake/databases";
@@ -23,7 +23,7 @@ import { Traffic } from "../../../harness/intake/traffic";
 import { bringUp, hotUnits, oneSuite } from "../../../harness/cluster";
 import { installPackage } from "../../../harness/cluster/packages";
 import { hangPostfix, sh, tls } from "../../../harness/postfix/stack";
-import { programOf } from "../../../provider/src/python/program";
+import { programOf } from "../../../provider/src/node/program";
 
 const suite = oneSuite("trixie");
 const dead = "inet:127.0.0.1:1";

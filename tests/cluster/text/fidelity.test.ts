@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { execOnNode, suites, type Lab } from "../../../lab";
-import { descendants, parseXml } from "../../../provider/src/model/xml";
+import { descendants, parseXml } from "../../../provider/src/pacemaker/model/xml";
 import { handlersOf, startRun } from "../../support/deployment";
 import { installFenceAgentFor } from "../everyType/program";
 import { cibText, freshFileCluster, onEveryNode, oneSuite, onNode } from "../../../harness/cluster";

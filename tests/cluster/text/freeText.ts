@@ -1,6 +1,6 @@
 /** Finds the inputs that take free text, from the schemas. */
 import { z } from "zod";
-import { resourceTypes } from "../../../provider/src/resources/registry";
+import { resourceTypes } from "../../../provider/src/registry";
 
 /** A schema that accepts one of these takes more than a name or a number. */
 const probes = ["Büro$", "/Büro$", "site eq Büro$", "inet n - n - - smtpd -o a=Büro$"];

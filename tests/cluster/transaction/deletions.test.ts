@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { cibText, oneSuite, onFileCluster } from "../../../harness/cluster";
-import { heldStoppedMeta } from "../../../provider/src/marks/staged";
-import { parseCib } from "../../../provider/src/model/cib";
-import { deletePrimitiveCommand } from "../../../provider/src/model/removal";
-import { deleteResource } from "../../../provider/src/pcs/commands";
+import { heldStoppedMeta } from "../../../provider/src/pacemaker/marks/staged";
+import { parseCib } from "../../../provider/src/pacemaker/model/cib";
+import { deletePrimitiveCommand } from "../../../provider/src/pacemaker/model/removal";
+import { deleteResource } from "../../../provider/src/pacemaker/pcs/commands";
 import { differenceOf, stageOn } from "./staging";
 
 /** A primitive as a destroy has stopped it. */

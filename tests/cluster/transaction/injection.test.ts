@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { execOnNode } from "../../../lab";
-import { buildStagingScript } from "../../../provider/src/cluster/transaction/stage";
-import { parseStagingOutput } from "../../../provider/src/cluster/transaction/stagingOutput";
-import { createPrimitive } from "../../../provider/src/pcs/commands";
-import { parseXml, type XmlElement } from "../../../provider/src/model/xml";
-import { metaAttributes } from "../../../provider/src/lifecycle/schema";
+import { buildStagingScript } from "../../../provider/src/pacemaker/transaction/stage";
+import { parseStagingOutput } from "../../../provider/src/pacemaker/transaction/stagingOutput";
+import { createPrimitive } from "../../../provider/src/pacemaker/pcs/commands";
+import { parseXml, type XmlElement } from "../../../provider/src/pacemaker/model/xml";
+import { metaAttributes } from "../../../provider/src/engine/lifecycle/schema";
 import { cibText, configuration, freshLab, onEveryNode, oneSuite } from "../../../harness/cluster";
 
 const canary = "/tmp/pacemaker-canary";

@@ -7,15 +7,15 @@ import {
   stagedSchedulerLines,
   parseSchedulerOutput,
   markNodesLost,
-} from "../../../provider/src/preview/shadow/scheduler";
-import { extendStagingScript, buildStagingScript } from "../../../provider/src/cluster/transaction/stage";
-import { parseStagingOutput } from "../../../provider/src/cluster/transaction/stagingOutput";
-import { parseCib } from "../../../provider/src/model/cib";
-import { sectionsRelevantToDiff } from "../../../provider/src/model/diffScope";
-import { parseSimulatedActions } from "../../../provider/src/model/simulatedActions";
-import { parseStatus } from "../../../provider/src/model/status";
-import { descendants, parseXml } from "../../../provider/src/model/xml";
-import { removeClusterMarks, setProperties, writeClusterMarks } from "../../../provider/src/pcs/commands";
+} from "../../../provider/src/engine/preview/shadow/scheduler";
+import { extendStagingScript, buildStagingScript } from "../../../provider/src/pacemaker/transaction/stage";
+import { parseStagingOutput } from "../../../provider/src/pacemaker/transaction/stagingOutput";
+import { parseCib } from "../../../provider/src/pacemaker/model/cib";
+import { sectionsRelevantToDiff } from "../../../provider/src/pacemaker/model/diffScope";
+import { parseSimulatedActions } from "../../../provider/src/pacemaker/model/simulatedActions";
+import { parseStatus } from "../../../provider/src/pacemaker/model/status";
+import { descendants, parseXml } from "../../../provider/src/pacemaker/model/xml";
+import { removeClusterMarks, setProperties, writeClusterMarks } from "../../../provider/src/pacemaker/pcs/commands";
 import { bothSuites, cibText, freshLab } from "../../../harness/cluster";
 import { stageOn } from "./staging";
 

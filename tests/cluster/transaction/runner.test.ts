@@ -16,8 +16,8 @@ import {
   setOperation,
   setOptions,
   type PcsCommand,
-} from "../../../provider/src/pcs/commands";
-import { heldStoppedMeta, releaseHeldStoppedCommands } from "../../../provider/src/marks/staged";
+} from "../../../provider/src/pacemaker/pcs/commands";
+import { heldStoppedMeta, releaseHeldStoppedCommands } from "../../../provider/src/pacemaker/marks/staged";
 import { bothSuites, cibText, eventually, freshLab, oneSuite, onNode } from "../../../harness/cluster";
 import { differenceOf, stageOn } from "./staging";
 

@@ -1,9 +1,9 @@
 /** Staging on a real node, and by which way the node's pcs was called. */
 import { randomBytes } from "node:crypto";
 import { execOnNode, type Lab } from "../../../lab";
-import { buildStagingScript } from "../../../provider/src/cluster/transaction/stage";
-import { parseStagingOutput, type StagingResult } from "../../../provider/src/cluster/transaction/stagingOutput";
-import type { PcsCommand } from "../../../provider/src/pcs/commands";
+import { buildStagingScript } from "../../../provider/src/pacemaker/transaction/stage";
+import { parseStagingOutput, type StagingResult } from "../../../provider/src/pacemaker/transaction/stagingOutput";
+import type { PcsCommand } from "../../../provider/src/pacemaker/pcs/commands";
 
 /**
  * How the node's pcs starts: by a Python script, as it is installed, or by a script of the shell. Of that one, nobody can

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { transact } from "../../../provider/src/cluster/transaction/transact";
-import { setMeta } from "../../../provider/src/pcs/commands";
+import { transact } from "../../../provider/src/pacemaker/transaction/transact";
+import { setMeta } from "../../../provider/src/pacemaker/pcs/commands";
 import { execOnNode } from "../../../lab";
 import { cib, eventually, oneSuite, onLab, onNode } from "../../../harness/cluster";
 import { randomOf, Writers } from "../../../harness/transaction/writers";

@@ -4,7 +4,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { cutNode, execOnNode, healNode, startNode, stopNode, waitMissed, waitOnline, type Lab } from "../../../lab";
-import { observe } from "../../../provider/src/cluster/cibReader";
+import { observe } from "../../../provider/src/pacemaker/cib/cibReader";
 import type { Connection } from "../../../provider/src/common/connection";
 import { PacemakerError } from "../../../provider/src/common/errors";
 import type { Host } from "../../../provider/src/ssh/exec";
@@ -15,7 +15,7 @@ import { eventually, labConnection, onNode } from "../../../harness/cluster";
 import { watchHandover, type Handover } from "./handover";
 import { open, shut } from "./lab";
 import { sessionFor } from "../../support/deployment";
-import type { ClusterSession } from "../../../provider/src/session/clusterSession";
+import type { ClusterSession } from "../../../provider/src/engine/session/clusterSession";
 
 /** With that as the first host, the next one is to do the work. */
 export interface Row {

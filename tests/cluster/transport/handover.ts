@@ -1,5 +1,5 @@
 /** Records how the first host of a connection had failed at the moment when another host was asked. */
-import type { OpenHost } from "../../../provider/src/cluster/nodes/nodeSet";
+import type { OpenHost } from "../../../provider/src/pacemaker/nodes/nodeSet";
 
 export interface Handover {
   /** Opens hosts as the given function does. */

@@ -1,24 +1,24 @@
 /** Checks, creates and updates a constraint. */
-import { previewChange } from "../../preview/changePreview";
-import { observeShared } from "../../cluster/cibReader";
-import { transact } from "../../cluster/transaction/transact";
+import { previewChange } from "../../engine/preview/changePreview";
+import { observeShared } from "../../pacemaker/cib/cibReader";
+import { transact } from "../../pacemaker/transaction/transact";
 import { PacemakerError, refusedChange } from "../../common/errors";
-import type { Cib, Constraint } from "../../model/cib";
-import { releaseWaitersCommands, idsWaitingFor } from "../../marks/waiting";
+import type { Cib, Constraint } from "../../pacemaker/model/cib";
+import { releaseWaitersCommands, idsWaitingFor } from "../../pacemaker/marks/waiting";
 import {
   missingConstraintResources,
   constraintResourceIds,
   planConstraint,
   planConstraintDeletion,
   type PreviousConstraint,
-} from "../../plan/constraint";
+} from "../../pacemaker/plan/constraint";
 import { declaredConstraint } from "./inputs";
 import { computeOwnership, type Ownership } from "./ownership";
-import { planHoldsOnWrite } from "../../operations/marks/constraintRemoval";
-import { previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
-import { dependencyTimeoutSeconds, transactWithDependencies } from "../../operations/dependencies";
-import type { ClusterSession } from "../../session/clusterSession";
-import type { Applied, ChangeRequest } from "../../lifecycle/resourceType";
+import { planHoldsOnWrite } from "../../engine/changes/marks/constraintRemoval";
+import { previousIfSameObject, withoutReplaced } from "../../engine/lifecycle/replacements";
+import { dependencyTimeoutSeconds, transactWithDependencies } from "../../engine/changes/dependencies";
+import type { ClusterSession } from "../../engine/session/clusterSession";
+import type { Applied, ChangeRequest } from "../../engine/lifecycle/resourceType";
 import { baselineFor, willChangePredicate } from "./baseline";
 import { type ConstraintInputs, type ConstraintState } from "./schema";
 

@@ -1,19 +1,19 @@
 /** Waits for the starts and moves that a change of a constraint causes. */
-import { collectEvidence } from "../../diagnosis/collectEvidence";
-import { isEarlyAgent, waitForClone } from "../../await/clone";
-import { diagnoseNotStarted } from "../../diagnosis/explain";
-import { startTimeoutSeconds, waitForStart } from "../../await/start";
-import type { ClusterStatus } from "../../model/status";
-import { assertNoResourceLost } from "../../await/startFailures";
-import { waitFor } from "../../await/wait";
-import { observeRecent, type ClusterReader } from "../../cluster/cibReader";
-import type { Cib, Constraint } from "../../model/cib";
-import { parsePlacement, primitivesIn, resolveResourceIds, type Placement } from "../../model/placement";
-import { isDisabled, hasStagedMark } from "../../marks/staged";
-import { constraintResourceIds } from "../../plan/constraint";
+import { collectEvidence } from "../../inspect/diagnosis/collectEvidence";
+import { isEarlyAgent, waitForClone } from "../../engine/waits/clone";
+import { diagnoseNotStarted } from "../../inspect/diagnosis/explain";
+import { startTimeoutSeconds, waitForStart } from "../../engine/waits/start";
+import type { ClusterStatus } from "../../pacemaker/model/status";
+import { assertNoResourceLost } from "../../engine/waits/startFailures";
+import { waitFor } from "../../engine/waits/wait";
+import { observeRecent, type ClusterReader } from "../../pacemaker/cib/cibReader";
+import type { Cib, Constraint } from "../../pacemaker/model/cib";
+import { parsePlacement, primitivesIn, resolveResourceIds, type Placement } from "../../pacemaker/model/placement";
+import { isDisabled, hasStagedMark } from "../../pacemaker/marks/staged";
+import { constraintResourceIds } from "../../pacemaker/plan/constraint";
 import { declaredConstraint } from "./inputs";
 import type { Ownership } from "./ownership";
-import type { Applied, Request } from "../../lifecycle/resourceType";
+import type { Applied, Request } from "../../engine/lifecycle/resourceType";
 import type { ConstraintInputs } from "./schema";
 import { groupEntries } from "../../common/groups";
 

@@ -1,10 +1,14 @@
 /** What the planner compares a declared constraint against. */
 import { isDeepStrictEqual } from "node:util";
-import type { Cib, Constraint } from "../../model/cib";
-import { deferredConstraints } from "../../marks/holds";
-import { adoptedConstraintBaseline, type DeclaredConstraint, type PreviousConstraint } from "../../plan/constraint";
+import type { Cib, Constraint } from "../../pacemaker/model/cib";
+import { deferredConstraints } from "../../pacemaker/marks/holds";
+import {
+  adoptedConstraintBaseline,
+  type DeclaredConstraint,
+  type PreviousConstraint,
+} from "../../pacemaker/plan/constraint";
 import { declaredConstraint } from "./inputs";
-import type { ClusterSession } from "../../session/clusterSession";
+import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { ConstraintInputs } from "./schema";
 
 /**

@@ -1,24 +1,24 @@
 /** Deletes a constraint, or writes its replacement in the same transaction. */
-import type { NodeClient } from "../../cluster/nodes/nodeSet";
-import { transact } from "../../cluster/transaction/transact";
-import type { Constraint } from "../../model/cib";
-import { holdsWaitingFor, removeHolds } from "../../marks/holds";
-import { idsWaitingFor } from "../../marks/waiting";
+import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
+import { transact } from "../../pacemaker/transaction/transact";
+import type { Constraint } from "../../pacemaker/model/cib";
+import { holdsWaitingFor, removeHolds } from "../../pacemaker/marks/holds";
+import { idsWaitingFor } from "../../pacemaker/marks/waiting";
 import {
   missingConstraintResources,
   planConstraint,
   planConstraintDeletion,
   stopOrderPairs,
-} from "../../plan/constraint";
+} from "../../pacemaker/plan/constraint";
 import { declaredConstraint } from "./inputs";
 import { predictResourceFate } from "./ownership";
 import {
   planHoldsOnWrite,
   planConstraintRemoval,
   type ConstraintRemoval,
-} from "../../operations/marks/constraintRemoval";
-import { withoutReplaced, successorOf } from "../../lifecycle/replacements";
-import type { DeleteRequest } from "../../lifecycle/resourceType";
+} from "../../engine/changes/marks/constraintRemoval";
+import { withoutReplaced, successorOf } from "../../engine/lifecycle/replacements";
+import type { DeleteRequest } from "../../engine/lifecycle/resourceType";
 import { waitUntilSettled } from "./awaitReady";
 import { baselineFor, willChangePredicate } from "./baseline";
 import { type ConstraintInputs, type ConstraintState } from "./schema";

@@ -1,7 +1,7 @@
 /** Maps the inputs of constraints to their XML attributes in the CIB. */
-import type { Constraint } from "../../model/cib";
-import type { DeclaredConstraint } from "../../plan/constraint";
-import type { TraitInputs } from "../../manifest/traits";
+import type { Constraint } from "../../pacemaker/model/cib";
+import type { DeclaredConstraint } from "../../pacemaker/plan/constraint";
+import type { TraitInputs } from "../../pacemaker/model/traits";
 
 interface ConstraintInputNames {
   /** By input name: the name of the XML attribute. */

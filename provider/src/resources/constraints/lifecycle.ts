@@ -1,10 +1,10 @@
 /** The handlers that the location, colocation, order and ticket constraint types share. */
-import type { Constraint } from "../../model/cib";
-import { constraintResourceIds } from "../../plan/constraint";
+import type { Constraint } from "../../pacemaker/model/cib";
+import { constraintResourceIds } from "../../pacemaker/plan/constraint";
 import { declaredConstraint } from "./inputs";
 import { isOwnershipOutdated, computeOwnership, type Ownership } from "./ownership";
-import type { ResourceType, FamilyMembers } from "../../lifecycle/resourceType";
-import { constraintTraits } from "../../manifest/traits";
+import type { ResourceType, FamilyMembers } from "../../engine/lifecycle/resourceType";
+import { constraintTraits } from "../../pacemaker/model/traits";
 import { applyConstraint, preflightConstraint, previewConstraintUpdate } from "./apply";
 import { awaitConstraintReady } from "./awaitReady";
 import { deleteConstraint } from "./delete";

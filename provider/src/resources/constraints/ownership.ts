@@ -4,8 +4,8 @@
  * owns, and the delete handler derives from that what happens to each.
  */
 import { isDeepStrictEqual } from "node:util";
-import type { ResourceFate } from "../../operations/marks/constraintRemoval";
-import type { ClusterSession } from "../../session/clusterSession";
+import type { ResourceFate } from "../../engine/changes/marks/constraintRemoval";
+import type { ClusterSession } from "../../engine/session/clusterSession";
 
 /** Outputs of a constraint that only the provider reads. */
 export interface Ownership {

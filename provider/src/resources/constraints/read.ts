@@ -1,11 +1,11 @@
 /** Refreshes the state of a constraint. */
-import { observeShared } from "../../cluster/cibReader";
-import type { Properties } from "../../manifest/inputs";
-import type { Constraint } from "../../model/cib";
-import { parseBoolean } from "../../model/values";
-import { constraintForRefresh, readConstraint } from "../../plan/constraint";
+import { observeShared } from "../../pacemaker/cib/cibReader";
+import type { Properties } from "../../engine/manifest/inputs";
+import type { Constraint } from "../../pacemaker/model/cib";
+import { parseBoolean } from "../../pacemaker/model/values";
+import { constraintForRefresh, readConstraint } from "../../pacemaker/plan/constraint";
 import { constraintInputs, declaredConstraint, setInputs } from "./inputs";
-import type { StateRequest } from "../../lifecycle/resourceType";
+import type { StateRequest } from "../../engine/lifecycle/resourceType";
 import type { ConstraintInputs } from "./schema";
 
 export async function refreshConstraint<Inputs extends ConstraintInputs>(

@@ -1,14 +1,14 @@
 /** Rejects a location rule with invalid values, unless the constraint already has that rule. */
-import type { Properties } from "../../manifest/inputs";
-import { findPreflightError } from "../../preflight/preflight";
+import type { Properties } from "../../engine/manifest/inputs";
+import { findPreflightError } from "../../inspect/preflight/preflight";
 import { Reporter } from "../../common/reporter";
-import { observeShared, type ClusterReader } from "../../cluster/cibReader";
+import { observeShared, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { PacemakerError } from "../../common/errors";
-import { parseRule, sameRule } from "../../model/ruleLanguage";
-import { validateRuleValues } from "../../model/ruleMistakes";
-import { children } from "../../model/xml";
-import { holdsUnknown } from "../../lifecycle/schema";
-import type { ValidateRequest } from "../../lifecycle/resourceType";
+import { parseRule, sameRule } from "../../pacemaker/model/ruleLanguage";
+import { validateRuleValues } from "../../pacemaker/model/ruleMistakes";
+import { children } from "../../pacemaker/model/xml";
+import { holdsUnknown } from "../../engine/lifecycle/schema";
+import type { ValidateRequest } from "../../engine/lifecycle/resourceType";
 
 /**
  * Returns an error if the rule has invalid values. If the state or the CIB already has that rule, it only logs a

@@ -1,8 +1,8 @@
 /** The schema parts that the location, colocation, order and ticket constraint types share. */
 import { z } from "zod";
-import type { CommonInputs, Properties } from "../../manifest/inputs";
+import type { CommonInputs, Properties } from "../../engine/manifest/inputs";
 import type { Ownership } from "./ownership";
-import { adopt, connection, flag, id, wrong, oneOf, rejectInput } from "../../lifecycle/schema";
+import { adopt, connection, flag, id, wrong, oneOf, rejectInput } from "../../engine/lifecycle/schema";
 
 /** The schemas of the inputs that every constraint type has. */
 export const constraintSchema = { connection, resourceId: id, adopt: adopt.optional(), rollback: flag.optional() };

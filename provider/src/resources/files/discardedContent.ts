@@ -1,10 +1,10 @@
 /** Finds the content that somebody has written on a node, and that a rollout would discard. */
 import { PacemakerError } from "../../common/errors";
 import { groupEntries } from "../../common/groups";
-import type { FilesNode } from "../../files/inspect";
-import { digestOf, isPackageFile } from "../../model/files";
-import type { DesiredFiles } from "../../plan/files";
-import { maintainedTableHint } from "../../postfix/maintainedTables";
+import type { FilesNode } from "../../engine/files/inspect";
+import { digestOf, isPackageFile } from "../../pacemaker/model/files";
+import type { DesiredFiles } from "../../pacemaker/plan/files";
+import { maintainedTableHint } from "../../mail/configuration/model/maintainedTables";
 
 /** Returns the user's files that exist with other content than they should have, and the tables with other entries. */
 export function findRewrittenPaths({ files, builds }: DesiredFiles, { inspection }: FilesNode): string[] {

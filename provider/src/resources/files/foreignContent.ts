@@ -1,11 +1,11 @@
 /** Tells the content that the package has written on a node from that of anybody else. */
 import { PacemakerError } from "../../common/errors";
 import { groupEntries } from "../../common/groups";
-import { copyFolder, type ForeignFiles } from "../../files/copies";
-import type { FilesNode } from "../../files/inspect";
-import { contentDigest, digestOf, isPackageFile, type DesiredFile } from "../../model/files";
-import type { DesiredFiles } from "../../plan/files";
-import { withoutTemporarySettings } from "../../postfix/temporarySettings";
+import { copyFolder, type ForeignFiles } from "../../engine/files/copies";
+import type { FilesNode } from "../../engine/files/inspect";
+import { contentDigest, digestOf, isPackageFile, type DesiredFile } from "../../pacemaker/model/files";
+import type { DesiredFiles } from "../../pacemaker/plan/files";
+import { withoutTemporarySettings } from "../../mail/configuration/model/temporarySettings";
 
 /** What a resource declares. The files in `look.texts` are edited in place, so only a part of them is declared. */
 interface Declaration {

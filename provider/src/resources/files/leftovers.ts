@@ -1,6 +1,6 @@
 /** Reports the settings and files that a program has dropped. They stay, because what was there before is not known. */
-import type { CommonInputs, Properties } from "../../manifest/inputs";
-import type { ClusterSession } from "../../session/clusterSession";
+import type { CommonInputs, Properties } from "../../engine/manifest/inputs";
+import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { filesLifecycle } from "./lifecycle";
 
 export interface Leftovers {

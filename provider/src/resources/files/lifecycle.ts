@@ -1,24 +1,24 @@
 /** The shared handlers of the resource types that copy files to every node. */
-import { deleteFilesOnAllNodes, type FileDeletion } from "../../files/delete";
-import type { FilesNode } from "../../files/inspect";
-import { NodeLocks } from "../../files/lock";
-import { rollOut, checkRollout, replacesDataOnly, type Rollout } from "../../files/rollout";
-import type { CommonInputs, Properties } from "../../manifest/inputs";
-import type { OutsideCib } from "../../manifest/typeFacts";
-import type { Disruption } from "../../model/disruption";
-import { exceedsLimit } from "../../preview/effects";
-import { disruptionError, effectiveDisruptionLimit } from "../../preview/disruption/error";
-import { isFilesPlanEmpty, planFiles } from "../../plan/files";
-import type { ClusterSession } from "../../session/clusterSession";
-import type { Applied, ResourceType } from "../../lifecycle/resourceType";
-import { filesTraits } from "../../manifest/traits";
-import type { ClusterStatus } from "../../model/status";
-import { RolloutRecord } from "../../files/record";
-import { sameIdReplacementInputs } from "../../lifecycle/replacements";
+import { deleteFilesOnAllNodes, type FileDeletion } from "../../engine/files/delete";
+import type { FilesNode } from "../../engine/files/inspect";
+import { NodeLocks } from "../../engine/files/lock";
+import { rollOut, checkRollout, replacesDataOnly, type Rollout } from "../../engine/files/rollout";
+import type { CommonInputs, Properties } from "../../engine/manifest/inputs";
+import type { OutsideCib } from "../../engine/manifest/typeFacts";
+import type { Disruption } from "../../pacemaker/model/disruption";
+import { exceedsLimit } from "../../engine/preview/effects";
+import { disruptionError, effectiveDisruptionLimit } from "../../engine/preview/disruption/error";
+import { isFilesPlanEmpty, planFiles } from "../../pacemaker/plan/files";
+import type { ClusterSession } from "../../engine/session/clusterSession";
+import type { Applied, ResourceType } from "../../engine/lifecycle/resourceType";
+import { filesTraits } from "../../pacemaker/model/traits";
+import type { ClusterStatus } from "../../pacemaker/model/status";
+import { RolloutRecord } from "../../engine/files/record";
+import { sameIdReplacementInputs } from "../../engine/lifecycle/replacements";
 import { findNodesOnRecord, findUnlistedNodes, forgetFiles, readMarkedNodes, writeRevisions } from "./outdatedNodes";
 import { keepCheckedPlan, takeCheckedPlan } from "./checkedPlans";
 import { describeRestoration, findRewrittenPaths } from "./discardedContent";
-import { keepCopies } from "../../files/copies";
+import { keepCopies } from "../../engine/files/copies";
 import {
   type DeclaredFiles,
   type RolloutPlan,

@@ -1,15 +1,20 @@
 /** What the handlers of files record outside of the state: the marks in the CIB, and the revisions on the nodes. */
-import { observeShared } from "../../cluster/cibReader";
-import { findOldRevisions, readRevisions, revisionPath, writeRevisionCommand } from "../../cluster/nodes/fileRevisions";
+import { observeShared } from "../../pacemaker/cib/cibReader";
+import {
+  findOldRevisions,
+  readRevisions,
+  revisionPath,
+  writeRevisionCommand,
+} from "../../pacemaker/nodes/fileRevisions";
 import { errorMessage } from "../../common/errors";
-import { deleteFilesOnAllNodes } from "../../files/delete";
-import type { ClusterFileInspection, FilesNode } from "../../files/inspect";
-import { markOutdatedNodes, outdatedNodesOf } from "../../files/marks";
-import { runCensored } from "../../files/script";
-import { resourceIdOf, type FileSet } from "../../marks/outdated";
-import { revisionFolder } from "../../model/files";
-import { isClusterUnreachableError } from "../../preflight/preflight";
-import type { ClusterSession } from "../../session/clusterSession";
+import { deleteFilesOnAllNodes } from "../../engine/files/delete";
+import type { ClusterFileInspection, FilesNode } from "../../engine/files/inspect";
+import { markOutdatedNodes, outdatedNodesOf } from "../../engine/files/marks";
+import { runCensored } from "../../engine/files/script";
+import { resourceIdOf, type FileSet } from "../../pacemaker/marks/outdated";
+import { revisionFolder } from "../../pacemaker/model/files";
+import { isClusterUnreachableError } from "../../inspect/preflight/preflight";
+import type { ClusterSession } from "../../engine/session/clusterSession";
 
 export interface RecordedFiles {
   readonly session: ClusterSession;

@@ -1,8 +1,8 @@
-/** How the handlers store, compare and report the permissions of declared files. plan/permissions.ts chooses them. */
+/** How the handlers store, compare and report the permissions of declared files. pacemaker/plan/permissions.ts chooses them. */
 import { groupEntries } from "../../common/groups";
-import type { FilesNode } from "../../files/inspect";
-import { isProperties, type Properties } from "../../manifest/inputs";
-import { padFileMode, type DesiredFile } from "../../model/files";
+import type { FilesNode } from "../../engine/files/inspect";
+import { isProperties, type Properties } from "../../engine/manifest/inputs";
+import { padFileMode, type DesiredFile } from "../../pacemaker/model/files";
 import {
   hasPrivateKey,
   mapDefaults,
@@ -10,10 +10,10 @@ import {
   withPermissions,
   type DeclaredFile,
   type PermissionDefaults,
-} from "../../plan/permissions";
-import { resolvePostfixPath, type DeclaredPostfix } from "../../postfix/desiredFiles";
-import { builtTableExtensions } from "../../postfix/maps";
-import type { ClusterSession } from "../../session/clusterSession";
+} from "../../pacemaker/plan/permissions";
+import { resolvePostfixPath, type DeclaredPostfix } from "../../mail/configuration/model/desiredFiles";
+import { builtTableExtensions } from "../../mail/configuration/model/maps";
+import type { ClusterSession } from "../../engine/session/clusterSession";
 
 const fields = ["owner", "group", "mode"] as const;
 

@@ -1,11 +1,11 @@
 /** What previews, updates and refreshes say about declared files. */
-import type { FilesNode } from "../../files/inspect";
-import { isFilesPlanEmpty, type FilesPlan } from "../../plan/files";
-import type { ClusterSession } from "../../session/clusterSession";
-import { isPackageFile } from "../../model/files";
+import type { FilesNode } from "../../engine/files/inspect";
+import { isFilesPlanEmpty, type FilesPlan } from "../../pacemaker/plan/files";
+import type { ClusterSession } from "../../engine/session/clusterSession";
+import { isPackageFile } from "../../pacemaker/model/files";
 import { groupEntries } from "../../common/groups";
 import { indent } from "../../common/reporter";
-import { encodeFileChanges, formatFileChanges } from "../../preview/fileChanges";
+import { encodeFileChanges, formatFileChanges } from "../../engine/preview/fileChanges";
 import { describeDiscardedContent } from "./discardedContent";
 import { describeCopies } from "./foreignContent";
 import { describeSecretFiles } from "./permissions";

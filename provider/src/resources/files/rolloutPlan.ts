@@ -1,15 +1,21 @@
 /** Compares the declared files with those on each node, and plans their rollout. */
-import { inspectFilesOnAllNodes, type ClusterFileInspection, type FilesNode } from "../../files/inspect";
-import type { NodeLocks } from "../../files/lock";
-import type { NodeRollout } from "../../files/nodeRollout";
-import { pathsAtStake, type Rollout } from "../../files/rollout";
-import { assertNoFileProblems, type FileInspectionRequest } from "../../files/script";
-import { checkCommandsForPlan, isFilesPlanEmpty, planFiles, type FilesPlan, type DesiredFiles } from "../../plan/files";
-import type { ClusterStatus } from "../../model/status";
+import { inspectFilesOnAllNodes, type ClusterFileInspection, type FilesNode } from "../../engine/files/inspect";
+import type { NodeLocks } from "../../engine/files/lock";
+import type { NodeRollout } from "../../engine/files/nodeRollout";
+import { pathsAtStake, type Rollout } from "../../engine/files/rollout";
+import { assertNoFileProblems, type FileInspectionRequest } from "../../engine/files/script";
+import {
+  checkCommandsForPlan,
+  isFilesPlanEmpty,
+  planFiles,
+  type FilesPlan,
+  type DesiredFiles,
+} from "../../pacemaker/plan/files";
+import type { ClusterStatus } from "../../pacemaker/model/status";
 import type { RecordedFiles } from "./outdatedNodes";
 import { PacemakerError } from "../../common/errors";
-import type { ForeignFiles } from "../../files/copies";
-import type { FileChanges } from "../../preview/fileChanges";
+import type { ForeignFiles } from "../../engine/files/copies";
+import type { FileChanges } from "../../engine/preview/fileChanges";
 import { findForeignFiles } from "./foreignContent";
 
 /** The files that a resource declares, and how to check and activate them. */

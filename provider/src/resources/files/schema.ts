@@ -1,7 +1,7 @@
 /** The input schemas that SynchronizedFiles and PostfixConfiguration share. */
 import { z } from "zod";
-import { text, rejectInput } from "../../lifecycle/schema";
-import { describeOversize } from "../../model/files";
+import { text, rejectInput } from "../../engine/lifecycle/schema";
+import { describeOversize } from "../../pacemaker/model/files";
 
 /** Whether the value is a normalized absolute path without control characters or braces, which mark placeholders. */
 function isPath(value: string): boolean {
@@ -12,7 +12,7 @@ function isPath(value: string): boolean {
   );
 }
 
-/** The empty string stands for the default, which depends on the node. See plan/permissions.ts. */
+/** The empty string stands for the default, which depends on the node. See pacemaker/plan/permissions.ts. */
 const account = text(`the name or the number of a user or group on the nodes, such as "root"`, (value) =>
   /^([A-Za-z0-9_][A-Za-z0-9_.-]{0,63}\$?)?$/.test(value),
 ).default("");

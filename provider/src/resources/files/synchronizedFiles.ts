@@ -1,185 +1,97 @@
-/** The resource type behind `SynchronizedFiles`. */
-import type { z } from "zod";
-import type { SynchronizedFilesArgs, SynchronizedFilesOutputs } from "../../sdk/synchronizedFiles";
-import { PacemakerError } from "../../common/errors";
-import { maxDisruptionSchema } from "../commonSchema";
-import { define, inputsOf } from "../../lifecycle/define";
-import { filesLifecycle, limitRolloutDisruption, removeFiles, type DeclaredFiles, isServiceStopped } from "./lifecycle";
-import { id, connection, flag } from "../../lifecycle/schema";
-import { checkPlaceholders, command, fileMap, folderList } from "./schema";
-import type { ClusterSession } from "../../session/clusterSession";
-import { isLauncher, packageOfLauncher, reprobedIds, withSource } from "../../postfix/agent/files";
-import { findInheritedLaunchers, removeFormerLibraries, reprobesOn } from "./agentFiles";
-import { recordPartlyKnownFiles } from "./plannedPostfix";
-import { describeKeptFiles, reportingLeftovers, type Leftovers } from "./leftovers";
-import { isProperties, type Properties } from "../../manifest/inputs";
-import { isPackageFile } from "../../model/files";
-import { readersOfFiles } from "../../postfix/fileReaders";
-import { changeKey } from "../../lifecycle/context";
-import { keepCopies } from "../../files/copies";
-import type { FilesNode } from "../../files/inspect";
-import { fileDefaults } from "../../plan/permissions";
-import { findForeignFiles } from "./foreignContent";
-import { permittedFile, withDeclaredModes, withoutFormerDefaults } from "./permissions";
+import type * as pulumi from "@pulumi/pulumi";
+import { resourceClass, type CommonOutputs } from "../../engine/sdk/resource";
+import { assertContentSizes, secretContents, type SynchronizedFileArgs } from "./secretFiles";
+import type { ConnectionArgs } from "../../engine/sdk/connection";
+import type { GateArgs } from "../../engine/sdk/disruption";
+import { filesTraits } from "../../pacemaker/model/traits";
 
-const schema = inputsOf<SynchronizedFilesArgs>()({
-  connection,
-  resourceId: id,
-  files: fileMap,
-  folders: folderList.optional(),
-  removeOnDelete: flag.optional(),
-  check: command.optional(),
-  activate: command.optional(),
-  service: id.optional(),
-  ...maxDisruptionSchema,
-}).superRefine(checkPlaceholders);
-
-type Inputs = z.output<typeof schema>;
-
-const { delete: removeRecords, ...lifecycle } = reportingLeftovers(
-  "synchronizedFiles",
-  findLeftovers,
-  filesLifecycle(declareFiles, (status, { activate, service }) =>
-    isServiceStopped(status, service) || activate === undefined || reprobedIds(activate).length > 0 ? "none" : "reload",
-  ),
-);
-
-export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
-  name: "synchronizedFiles",
-  schema,
-  hasCibId: false,
-  providedFiles: ({ files }) => Object.keys(files ?? {}),
-  normalize: (inputs) => ({ ...inputs, files: withDeclaredModes(inputs.files, fileDefaults) }),
-  declaredInputs: (state, news) => ({ ...state, files: withoutFormerDefaults(state.files, news?.files, fileDefaults) }),
-  ...lifecycle,
-  outsideCib: { ...lifecycle.outsideCib!, installedAgents: ({ activate }) => reprobedIds(activate) },
-  async validate({ session, inputs }) {
-    recordPartlyKnownFiles(session, "synchronizedFiles", inputs);
-    return undefined;
-  },
-  async preflight(request) {
-    const { session, inputs, previous } = request;
-    if (reprobedIds(inputs.activate).length === 0) return lifecycle.preflight?.(request);
-    // The rollout of the agents follows at once, makes the same checks, and ends before Postfix is touched.
-    if (session.pulumi.engine?.isUpdating()) return;
-    await lifecycle.preflight?.(request).catch((error: unknown) => {
-      throw previous ? error : refusalWithoutRoot(inputs.resourceId, error);
-    });
-  },
-  async previewChange(request) {
-    await lifecycle.previewChange(request);
-    const { session, inputs, previous } = request;
-    const paths = inputs.removeOnDelete ? findDroppedPaths({ ...previous }, [{ ...inputs }]) : [];
-    if (paths.length > 0) session.reporter.preview(inputs.resourceId, `this change will delete ${paths.join(", ")}.`);
-  },
-  async apply({ session, inputs, previous }) {
-    const applied = await lifecycle.apply({ session, inputs, previous });
-    if (previous && inputs.removeOnDelete) await removeUndeclaredFiles(session, inputs, previous, inputs);
-    return applied;
-  },
-  async delete(request) {
-    const { session, state } = request;
-    await removeRecords(request);
-    if (!state.removeOnDelete) return;
-    const inherited = await findInheritedLaunchers(session, state.resourceId, state.files);
-    // In an upgrade from 0.3.0 or earlier, the new resource has already replaced or removed all of these files.
-    if (inherited.some((path) => packageOfLauncher(state.files[path]!.content) === undefined)) return;
-    const files = Object.fromEntries(inherited.map((path) => [path, state.files[path]!]));
-    await removeUndeclaredFiles(session, state, state, { files });
-  },
-});
-
-/** A preview only warns of missing rights. A stack gets agents unasked, so its preview must stop the update instead. */
-function refusalWithoutRoot(resource: string, error: unknown): unknown {
-  if (!(error instanceof PacemakerError) || error.kind !== "rights") return error;
-  return new PacemakerError(
-    "conflict",
-    `${resource}: the stack installs resource agents on every node, which needs root. Allow that, or set "healthCheck: false" ` +
-      `and "autoDrain: false". Nothing was changed.\n${error.message}`,
-    error.host,
-  );
+/** `SynchronizedFileArgs` as an output. A field is empty if the program leaves it open and declares no `mode`. */
+export interface SynchronizedFile {
+  content: string;
+  owner: string;
+  group: string;
+  mode: string;
 }
 
-/** Returns the paths of the user's files that only `previous` has. It is empty if the names are unknown or hidden. */
-function findDroppedPaths({ files }: Properties, declared: readonly Properties[]): string[] {
-  return Object.keys(isProperties(files) ? files : {}).filter(
-    (path) => !isPackageFile(path) && declared.every((one) => isProperties(one.files) && !(path in one.files)),
-  );
+export interface SynchronizedFilesArgs extends GateArgs {
+  /** How to reach the cluster. Default: the stack's configuration `pacemaker:connection`. */
+  connection?: pulumi.Input<ConnectionArgs> | undefined;
+  /** A part of the names of temporary files on the nodes. Default: the Pulumi name. */
+  resourceId?: pulumi.Input<string> | undefined;
+  /**
+   * The files by absolute path. Their folders must exist or be in `folders`, and no part of a path may be a symbolic
+   * link. Existing files are replaced. Content that this package did not write is first copied to
+   * /var/backups/pulumi-pacemaker.
+   */
+  files: pulumi.Input<Record<string, pulumi.Input<SynchronizedFileArgs>>>;
+  /** Folders that are created for the files if they are missing, with the owner root and the mode 0755. Default: none. */
+  folders?: pulumi.Input<pulumi.Input<string>[] | undefined>;
+  /**
+   * Whether a file is deleted from the nodes when it is removed from `files`, or when the resource is deleted. Empty
+   * `folders` are deleted with it, and `activate` runs afterwards. Default false: the files stay.
+   */
+  removeOnDelete?: pulumi.Input<boolean | undefined>;
+  /**
+   * A command that must succeed on every node before any file is replaced: the absolute path of a program, and its
+   * arguments. `{PATH}` stands for the new copy of that file, or of the folder that contains it. The command runs as
+   * root, also in the preview. It must end within 60 s and must not change anything. Without it, only a restart in
+   * `activate` shows that the service can start with the files. Default: no check.
+   *
+   * @example
+   * check: ["/usr/sbin/haproxy", "-c", "-f", "{/etc/haproxy/haproxy.cfg}"]
+   */
+  check?: pulumi.Input<pulumi.Input<string>[] | undefined>;
+  /**
+   * A command that makes the service use the new files. It runs as root on the nodes where a file was replaced, and
+   * must end within 120 s. If it fails, or a resource on that node does not keep running for 5 s after it, the old
+   * files are restored on every node. It must not start a service that the cluster manages: use
+   * `try-reload-or-restart` or `try-restart`, which do nothing if the service is stopped. Default: none.
+   *
+   * @example
+   * activate: ["/usr/bin/systemctl", "try-reload-or-restart", "haproxy"]
+   */
+  activate?: pulumi.Input<pulumi.Input<string>[] | undefined>;
+  /**
+   * The id of the resource that reads the files, as a plain string. Passing its `resourceId` output would start it
+   * before the files exist. The node where it runs is changed last. If it is the address, the Postfix or a required service
+   * of an `SmtpStack`, that stack prefers the nodes that have the files. Default: none, and the node with the most
+   * cluster addresses is changed last.
+   */
+  service?: pulumi.Input<string | undefined>;
 }
 
-function findLeftovers(previous: Properties, declared: readonly Properties[]): Leftovers {
-  const { removeOnDelete } = declared.find(({ resourceId }) => resourceId === previous.resourceId) ?? previous;
-  const paths = removeOnDelete ? [] : findDroppedPaths(previous, declared);
-  return { sentences: describeKeptFiles(paths, "unless a service reads them or another resource declares them") };
+/** The outputs of the resource, in addition to its inputs. */
+export interface SynchronizedFilesOutputs {
+  files: Record<string, SynchronizedFile>;
+  /** Nodes that were offline and do not have the files yet. The next `pulumi up` writes them. */
+  pendingNodes: string[] | undefined;
+  /** Nodes that may run the service, but got no files because they are not among `connection.hosts`. */
+  unlistedNodes: string[] | undefined;
+  /**
+   * Files that a refresh found changed, by node and path, without their content. The next `pulumi up` restores them.
+   */
+  drift: Record<string, Record<string, string>> | undefined;
 }
 
-/** Deletes the files and folders that `before` declares and `after` does not. */
-async function removeUndeclaredFiles(
-  session: ClusterSession,
-  { resourceId, activate }: Inputs,
-  before: Inputs,
-  after: Pick<Inputs, "files" | "folders">,
-): Promise<void> {
-  const paths = Object.keys(before.files).filter((path) => !(path in after.files));
-  const folders = (before.folders ?? []).filter((path) => !after.folders?.includes(path));
-  if (paths.length + folders.length === 0) return;
-  await removeFiles(session, resourceId, {
-    paths,
-    folders,
-    activate: activate && reprobedIds(activate).length === 0 ? [activate] : [],
-    beforeDelete(nodes) {
-      const declared = declareFiles(session, before);
-      const foreign = nodes.map((at) => findForeignFiles(at, paths, { files: [], builds: [] }, declared));
-      return keepCopies(session.reporter, resourceId, foreign);
-    },
-  });
-}
-
-/** Whether the command, or a shell script in it, asks for a restart. `try-reload-or-restart` prefers a reload. */
-function restartsService(activate: readonly string[] = []): boolean {
-  return /\s(try-|cond)?restart(\s|$)/.test(activate.join(" "));
-}
-
-function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
-  const { check, activate, service, resourceId, folders } = inputs;
-  const files = Object.entries(inputs.files)
-    .sort(([left], [right]) => (left < right ? -1 : 1))
-    .map(([path, file]) => withSource({ path, ...file }));
-  const filesOn = (nodes: readonly FilesNode[]) =>
-    files.map((file) =>
-      permittedFile(session, [changeKey(synchronizedFiles, inputs), "files", file.path], file, fileDefaults, nodes),
-    );
-  const agents = reprobedIds(activate);
-  // The activation of the package's own files touches no running service.
-  const isFromUser = !files.every(({ path }) => isPackageFile(path));
-  return {
-    session,
-    resource: resourceId,
-    fileSet: {
-      key: `synchronizedFiles-${resourceId}`,
-      readers: readersOfFiles(service, Object.keys(inputs.files), activate),
-    },
-    isFromUser,
-    active: service,
-    folders,
-    look: {
-      folders,
-      paths: files.map(({ path }) => path),
-      texts: [],
-      owners: filesOn([]).map(({ path, owner, group }) => ({ path, owner, group })),
-      reports: [],
-    },
-    wanted: (node, others = []) => ({ files: filesOn([node, ...others]), builds: [] }),
-    checks: check ? [check] : [],
-    isUnproven: isFromUser && !check && !restartsService(activate),
-    watchedCluster: isFromUser && activate ? session : undefined,
-    activation: (node) => ({ argv: agents.length > 0 ? reprobesOn(node, agents) : activate ? [activate] : [] }),
-    isUnused: (nodes) => agents.length > 0 && !nodes[0]?.at.resources.some((one) => agents.includes(one.id)),
-    async afterRollout(nodes) {
-      const launchers = files.map(({ path }) => path).filter(isLauncher);
-      if (nodes.some(({ inspection }) => launchers.some((path) => inspection.files[path]?.sha256)))
-        await removeFormerLibraries(session, resourceId, launchers);
-    },
-    permit: limitRolloutDisruption(resourceId, inputs.maxDisruption, service),
-  };
-}
+/**
+ * Files that are the same on every node of the cluster.
+ *
+ * The new files are copied to all nodes and checked there before the first one is replaced. If one node fails, the
+ * old files are restored on all nodes.
+ *
+ * @example
+ * const files = new SynchronizedFiles("proxy_files", {
+ *   files: { "/etc/haproxy/haproxy.cfg": { content } },
+ *   check: ["/usr/sbin/haproxy", "-c", "-f", "{/etc/haproxy/haproxy.cfg}"],
+ *   activate: ["/usr/bin/systemctl", "try-reload-or-restart", "haproxy"],
+ *   service: "proxy",
+ * });
+ * new SystemdResource("proxy", { unit: "haproxy" }, { dependsOn: files });
+ */
+export class SynchronizedFiles extends resourceClass<SynchronizedFilesArgs, CommonOutputs & SynchronizedFilesOutputs>({
+  type: "SynchronizedFiles",
+  traits: filesTraits,
+  validateArgs: assertContentSizes,
+  outputs: { pendingNodes: null, unlistedNodes: null, drift: null },
+  secrets: (name) => (name === "files" ? secretContents : undefined),
+}) {}

@@ -1,7 +1,7 @@
 /** Finds the IP addresses among the members of a ResourceGroup. */
-import type { Cib } from "../../model/cib";
-import { isInNetworkNamespace } from "../../model/addresses";
-import { parsePrefix } from "../../model/values";
+import type { Cib } from "../../pacemaker/model/cib";
+import { isInNetworkNamespace } from "../../pacemaker/model/addresses";
+import { parsePrefix } from "../../pacemaker/model/values";
 
 /**
  * Returns the IP address of an IPaddr2 member as a list of one. The list is empty for other agents, and for an address

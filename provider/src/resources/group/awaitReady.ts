@@ -1,14 +1,14 @@
 /** Waits until a ResourceGroup runs, and checks its addresses and ports. */
-import { observeRecent } from "../../cluster/cibReader";
-import { checkAddresses, checkPorts } from "../../await/serviceCheck";
-import { waitForClone } from "../../await/clone";
-import { waitForStart, type StartedResources } from "../../await/start";
-import { completeTakeover } from "../../operations/takeover";
+import { observeRecent } from "../../pacemaker/cib/cibReader";
+import { checkAddresses, checkPorts } from "../../engine/waits/serviceCheck";
+import { waitForClone } from "../../engine/waits/clone";
+import { waitForStart, type StartedResources } from "../../engine/waits/start";
+import { completeTakeover } from "../../engine/changes/takeover";
 import { finishHotToCold, awaitGroupInHotStandby } from "./hotStandby";
-import { verifyStarted } from "../primitives/verify";
-import type { Request } from "../../lifecycle/resourceType";
-import { ownClone } from "../../manifest/queries";
-import { groupedMembers } from "../../model/hotStandby";
+import { verifyStarted } from "../primitive/verify";
+import type { Request } from "../../engine/lifecycle/resourceType";
+import { ownClone } from "../../engine/manifest/queries";
+import { groupedMembers } from "../../pacemaker/model/hotStandby";
 import { addressOf } from "./addresses";
 import { toDeclaredGroup } from "./plan";
 import { awaitEveryNode } from "./everyNode";

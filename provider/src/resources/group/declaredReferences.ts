@@ -1,10 +1,10 @@
 /** Checks the rest of the program before a change to hot standby, which has no group in the CIB. */
-import type { Cib } from "../../model/cib";
-import { hotStandbyAddresses } from "../../model/hotStandby";
-import { describeDeclared } from "../../plan/carriedReferences";
-import type { DeclaredGroup } from "../../plan/group";
-import { assertNoProblems } from "../../plan/refusals";
-import type { ClusterSession } from "../../session/clusterSession";
+import type { Cib } from "../../pacemaker/model/cib";
+import { hotStandbyAddresses } from "../../pacemaker/model/hotStandby";
+import { describeDeclared } from "../../pacemaker/plan/carriedReferences";
+import type { DeclaredGroup } from "../../pacemaker/plan/group";
+import { assertNoProblems } from "../../pacemaker/plan/refusals";
+import type { ClusterSession } from "../../engine/session/clusterSession";
 
 /**
  * The plan knows the objects of a program by their owner marks. This also finds those that have none.

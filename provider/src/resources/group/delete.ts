@@ -1,35 +1,40 @@
 /** Deletes a ResourceGroup, or leaves it in the CIB for members that may have to keep running. */
-import { observeRecent } from "../../cluster/cibReader";
-import type { Plan } from "../../cluster/transaction/plan";
-import { movingMark } from "../../model/markNames";
-import { abandonContainer, isAbandoned } from "../../operations/marks/abandonedGroup";
-import { markDependentsDirty } from "../../operations/marks/restore";
+import { observeRecent } from "../../pacemaker/cib/cibReader";
+import type { Plan } from "../../pacemaker/transaction/plan";
+import { movingMark } from "../../pacemaker/model/markNames";
+import { abandonContainer, isAbandoned } from "../../engine/changes/marks/abandonedGroup";
+import { markDependentsDirty } from "../../engine/changes/marks/restore";
 import {
   keepDisabledCommands,
   convertToDisabledCommands,
   leaveGroup,
   startStandalone,
-} from "../../operations/leaveGroup";
-import { holdDependents } from "../../operations/marks/holdDependents";
-import { expectedRemovalPredicate, warnAboutLostReferences } from "../../operations/references";
-import { withStoppedResourcesInError, stopResources } from "../../operations/stop";
-import { waitForDependentDeletes } from "../../operations/deleteOrder";
-import { abandonTakeover, returnToServingNode } from "../../operations/takeover";
-import { transact } from "../../cluster/transaction/transact";
-import type { Cib, Group } from "../../model/cib";
-import { ungroupCommands, removeFromTagsCommands, removeMembersCommands } from "../../model/removal";
-import { assertNotInCloneOrBundle, assertNoSharedParts } from "../../model/unsupported";
-import { isDisabled, hasStagedMark, isTargetRoleStopped, releaseHeldStoppedCommands } from "../../marks/staged";
-import { planConstraintDeletion } from "../../plan/constraint";
-import { hotStandbyParts } from "../../plan/hotStandby";
+} from "../../engine/changes/leaveGroup";
+import { holdDependents } from "../../engine/changes/marks/holdDependents";
+import { expectedRemovalPredicate, warnAboutLostReferences } from "../../engine/changes/references";
+import { withStoppedResourcesInError, stopResources } from "../../engine/changes/stop";
+import { waitForDependentDeletes } from "../../engine/changes/deleteOrder";
+import { abandonTakeover, returnToServingNode } from "../../engine/changes/takeover";
+import { transact } from "../../pacemaker/transaction/transact";
+import type { Cib, Group } from "../../pacemaker/model/cib";
+import { ungroupCommands, removeFromTagsCommands, removeMembersCommands } from "../../pacemaker/model/removal";
+import { assertNotInCloneOrBundle, assertNoSharedParts } from "../../pacemaker/model/unsupported";
+import {
+  isDisabled,
+  hasStagedMark,
+  isTargetRoleStopped,
+  releaseHeldStoppedCommands,
+} from "../../pacemaker/marks/staged";
+import { planConstraintDeletion } from "../../pacemaker/plan/constraint";
+import { hotStandbyParts } from "../../pacemaker/plan/hotStandby";
 import { toDeclaredGroup } from "./plan";
 import { dissolveEveryNode, withoutCloneBindings } from "./everyNode";
 import { deleteHotStandby } from "./hotStandby";
 import { findSurvivors } from "./survivors";
-import { assertGroupStopStrandsNoMail } from "./postfix/mailQueues";
-import { isBeingReplaced } from "../../lifecycle/replacements";
-import type { ClusterSession } from "../../session/clusterSession";
-import type { DeleteRequest } from "../../lifecycle/resourceType";
+import { assertGroupStopStrandsNoMail } from "../../mail/service/groupQueues";
+import { isBeingReplaced } from "../../engine/lifecycle/replacements";
+import type { ClusterSession } from "../../engine/session/clusterSession";
+import type { DeleteRequest } from "../../engine/lifecycle/resourceType";
 import { findStoppedFormerMembers, mustBeStartedByGroup, startFormerMembers } from "./formerMembers";
 import type { State } from "./schema";
 

@@ -1,21 +1,21 @@
-/** The steps of a ResourceGroup in cold standby for its members that run on every node (see plan/everyNode.ts). */
-import { waitForHotStandby } from "../../await/hotStandby";
-import { observeRecent } from "../../cluster/cibReader";
-import { transact } from "../../cluster/transaction/transact";
-import { hasStagedMark } from "../../marks/staged";
-import type { Cib } from "../../model/cib";
-import { desiredCloneBindings, hotStandbyCloneId, isInHotStandbyClone } from "../../model/hotStandby";
-import { warnAboutLostReferences } from "../../operations/references";
-import { stopResources } from "../../operations/stop";
-import { everyNodeBindings } from "../../plan/everyNode";
-import type { DeclaredGroup } from "../../plan/group";
+/** The steps of a ResourceGroup in cold standby for its members that run on every node (see pacemaker/plan/everyNode.ts). */
+import { waitForHotStandby } from "../../engine/waits/hotStandby";
+import { observeRecent } from "../../pacemaker/cib/cibReader";
+import { transact } from "../../pacemaker/transaction/transact";
+import { hasStagedMark } from "../../pacemaker/marks/staged";
+import type { Cib } from "../../pacemaker/model/cib";
+import { desiredCloneBindings, hotStandbyCloneId, isInHotStandbyClone } from "../../pacemaker/model/hotStandby";
+import { warnAboutLostReferences } from "../../engine/changes/references";
+import { stopResources } from "../../engine/changes/stop";
+import { everyNodeBindings } from "../../pacemaker/plan/everyNode";
+import type { DeclaredGroup } from "../../pacemaker/plan/group";
 import {
   describeBindingDrift,
   describeSurplusBans,
   findCounterparts,
   planUncloning,
-} from "../../plan/requiredServices";
-import type { ClusterSession } from "../../session/clusterSession";
+} from "../../pacemaker/plan/requiredServices";
+import type { ClusterSession } from "../../engine/session/clusterSession";
 
 /** Waits until the services run on every node that allows it. Returns false if an operator keeps one stopped. */
 export async function awaitEveryNode(session: ClusterSession, { id, everyNode = [] }: DeclaredGroup): Promise<boolean> {

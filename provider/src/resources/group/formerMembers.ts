@@ -1,21 +1,21 @@
 /** Starts the members that have left a ResourceGroup and stay in the cluster. */
-import { observeRecent } from "../../cluster/cibReader";
-import { stagedMark } from "../../model/markNames";
+import { observeRecent } from "../../pacemaker/cib/cibReader";
+import { stagedMark } from "../../pacemaker/model/markNames";
 import {
   convertToDisabledCommands,
   startStandalone,
   planBlockedStarts,
   type FindStartBlockers,
-} from "../../operations/leaveGroup";
-import { waitForStart } from "../../await/start";
-import { transact } from "../../cluster/transaction/transact";
-import type { Cib } from "../../model/cib";
-import type { PcsCommand } from "../../pcs/commands";
-import { hasStagedMark, releaseHeldStoppedCommands } from "../../marks/staged";
-import { reapplyDependents } from "../../operations/marks/reapplyDependents";
-import type { ClusterSession } from "../../session/clusterSession";
-import { recordStartBlockers } from "../../operations/marks/startBlockers";
-import { standsAlone } from "../../manifest/queries";
+} from "../../engine/changes/leaveGroup";
+import { waitForStart } from "../../engine/waits/start";
+import { transact } from "../../pacemaker/transaction/transact";
+import type { Cib } from "../../pacemaker/model/cib";
+import type { PcsCommand } from "../../pacemaker/pcs/commands";
+import { hasStagedMark, releaseHeldStoppedCommands } from "../../pacemaker/marks/staged";
+import { reapplyDependents } from "../../engine/changes/marks/reapplyDependents";
+import type { ClusterSession } from "../../engine/session/clusterSession";
+import { recordStartBlockers } from "../../engine/changes/marks/startBlockers";
+import { standsAlone } from "../../engine/manifest/queries";
 import type { GroupState, Inputs, State } from "./schema";
 
 /**

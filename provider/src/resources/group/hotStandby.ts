@@ -3,26 +3,26 @@
  * service, runs in a clone on every node, and constraints bind the addresses to that clone. Each service that it
  * requires runs in a clone too.
  */
-import type { Observation } from "../../cluster/observation";
-import type { ChangeOptions } from "../../cluster/transaction/plan";
-import { cleanUpFailures, cleanUpBlocked } from "../../operations/member";
-import { warnAboutLostReferences } from "../../operations/references";
-import { assertStoppable, withStoppedResourcesInError, stopResources } from "../../operations/stop";
-import { withSurplusInstancesStopped } from "../../operations/surplusInstances";
-import { findActiveNode } from "../../await/activeNode";
-import { nodesRunningService, waitForHotStandby } from "../../await/hotStandby";
-import { findCommonStartedNode, type StartedResources } from "../../await/start";
-import { cleanUpResource } from "../../cluster/cleanUp";
-import { observeRecent } from "../../cluster/cibReader";
-import { transact } from "../../cluster/transaction/transact";
-import type { Cib } from "../../model/cib";
-import { describeDifference } from "../../model/secrets";
+import type { Observation } from "../../pacemaker/cib/observation";
+import type { ChangeOptions } from "../../pacemaker/transaction/plan";
+import { cleanUpFailures, cleanUpBlocked } from "../../engine/changes/member";
+import { warnAboutLostReferences } from "../../engine/changes/references";
+import { assertStoppable, withStoppedResourcesInError, stopResources } from "../../engine/changes/stop";
+import { withSurplusInstancesStopped } from "../../engine/changes/surplusInstances";
+import { findActiveNode } from "../../engine/waits/activeNode";
+import { nodesRunningService, waitForHotStandby } from "../../engine/waits/hotStandby";
+import { findCommonStartedNode, type StartedResources } from "../../engine/waits/start";
+import { cleanUpResource } from "../../pacemaker/cib/cleanUp";
+import { observeRecent } from "../../pacemaker/cib/cibReader";
+import { transact } from "../../pacemaker/transaction/transact";
+import type { Cib } from "../../pacemaker/model/cib";
+import { describeDifference } from "../../pacemaker/model/secrets";
 import {
   desiredStandbyConstraints,
   hotStandbyAddresses,
   hotStandbyCloneId,
   type StandbyMembers,
-} from "../../model/hotStandby";
+} from "../../pacemaker/model/hotStandby";
 import {
   finishMoveCommands,
   hasStagedMark,
@@ -30,11 +30,11 @@ import {
   hotToColdMark,
   heldStoppedMeta,
   releaseHeldStoppedCommands,
-} from "../../marks/staged";
-import { sameValue } from "../../model/values";
-import type { DeclaredGroup } from "../../plan/group";
-import type { PcsCommand } from "../../pcs/commands";
-import { restoreContainerCommands, restoreConstraintsCommands } from "../../operations/marks/restore";
+} from "../../pacemaker/marks/staged";
+import { sameValue } from "../../pacemaker/model/values";
+import type { DeclaredGroup } from "../../pacemaker/plan/group";
+import type { PcsCommand } from "../../pacemaker/pcs/commands";
+import { restoreContainerCommands, restoreConstraintsCommands } from "../../engine/changes/marks/restore";
 import {
   findAllBindings,
   findServicesToUnclone,
@@ -43,10 +43,10 @@ import {
   planHotStandbyTeardown,
   requirementBindings,
   type PreviousGroup,
-} from "../../plan/hotStandby";
-import { describeBindingDrift, describeSurplusBans } from "../../plan/requiredServices";
-import type { ClusterSession } from "../../session/clusterSession";
-import { isOwnOn } from "../../manifest/queries";
+} from "../../pacemaker/plan/hotStandby";
+import { describeBindingDrift, describeSurplusBans } from "../../pacemaker/plan/requiredServices";
+import type { ClusterSession } from "../../engine/session/clusterSession";
+import { isOwnOn } from "../../engine/manifest/queries";
 import { assertGroupUnreferenced } from "./declaredReferences";
 
 /**

@@ -1,21 +1,21 @@
 /** Derives from the inputs of a ResourceGroup what changes in the CIB. Nothing here asks a node. */
-import type { Plan } from "../../cluster/transaction/plan";
+import type { Plan } from "../../pacemaker/transaction/plan";
 import { PacemakerError } from "../../common/errors";
-import { replacedId } from "../../lifecycle/replacements";
-import { asStrings } from "../../lifecycle/schema";
-import { heldElsewhere, withClone } from "../../manifest/queries";
-import { holdsWaitingForGroup, removeHolds } from "../../marks/holds";
-import { planStickinessAfterGroup } from "../../marks/stickiness";
-import type { Cib } from "../../model/cib";
-import { stagedMark, stickiness } from "../../model/markNames";
-import { isAbandoned } from "../../operations/marks/abandonedGroup";
-import { restoreContainerCommands } from "../../operations/marks/restore";
-import { recordStartBlockers } from "../../operations/marks/startBlockers";
-import { takeoverNodeOf } from "../../operations/takeover";
-import { everyNodeBindings } from "../../plan/everyNode";
-import type { DeclaredGroup } from "../../plan/group";
-import { hotStandbyParts, planGroupOrHotStandby, type PreviousGroup } from "../../plan/hotStandby";
-import type { ClusterSession } from "../../session/clusterSession";
+import { replacedId } from "../../engine/lifecycle/replacements";
+import { asStrings } from "../../engine/lifecycle/schema";
+import { heldElsewhere, withClone } from "../../engine/manifest/queries";
+import { holdsWaitingForGroup, removeHolds } from "../../pacemaker/marks/holds";
+import { planStickinessAfterGroup } from "../../pacemaker/marks/stickiness";
+import type { Cib } from "../../pacemaker/model/cib";
+import { stagedMark, stickiness } from "../../pacemaker/model/markNames";
+import { isAbandoned } from "../../engine/changes/marks/abandonedGroup";
+import { restoreContainerCommands } from "../../engine/changes/marks/restore";
+import { recordStartBlockers } from "../../engine/changes/marks/startBlockers";
+import { takeoverNodeOf } from "../../engine/changes/takeover";
+import { everyNodeBindings } from "../../pacemaker/plan/everyNode";
+import type { DeclaredGroup } from "../../pacemaker/plan/group";
+import { hotStandbyParts, planGroupOrHotStandby, type PreviousGroup } from "../../pacemaker/plan/hotStandby";
+import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { Inputs } from "./schema";
 
 export function toDeclaredGroup(inputs: Inputs): DeclaredGroup {

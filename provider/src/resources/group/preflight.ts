@@ -1,12 +1,12 @@
 /** Checks a new or changed ResourceGroup against the cluster, without changing anything. */
-import { observeShared } from "../../cluster/cibReader";
-import { previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
-import type { ChangeRequest } from "../../lifecycle/resourceType";
-import { groupPreviewCommands } from "../../preview/resourcePreview";
+import { observeShared } from "../../pacemaker/cib/cibReader";
+import { previousIfSameObject, withoutReplaced } from "../../engine/lifecycle/replacements";
+import type { ChangeRequest } from "../../engine/lifecycle/resourceType";
+import { groupPreviewCommands } from "../../engine/preview/resourcePreview";
 import { assertGroupUnreferenced } from "./declaredReferences";
 import { adoptionBaseline, desiredGroup, toDeclaredGroup, withWaitingMembersInError } from "./plan";
-import { checkQueuedMail } from "./postfix/checks";
-import { checkPostfixListens } from "./postfix/listening";
+import { checkQueuedMail } from "../../mail/service/groupChecks";
+import { checkPostfixListens } from "../../mail/service/listening";
 import type { Inputs } from "./schema";
 
 export async function preflightGroup({

@@ -1,16 +1,16 @@
 /** Refreshes the state of a ResourceGroup. */
-import { groupedMembers, hotStandbyAddresses } from "../../model/hotStandby";
-import { observeShared } from "../../cluster/cibReader";
-import { recheckEndpoints } from "../../await/serviceCheck";
-import { findActiveNode } from "../../await/activeNode";
-import { findCommonStartedNode } from "../../await/start";
-import { hasStagedMark } from "../../marks/staged";
-import { stagedMark } from "../../model/markNames";
-import { hotStandbyParts } from "../../plan/hotStandby";
+import { groupedMembers, hotStandbyAddresses } from "../../pacemaker/model/hotStandby";
+import { observeShared } from "../../pacemaker/cib/cibReader";
+import { recheckEndpoints } from "../../engine/waits/serviceCheck";
+import { findActiveNode } from "../../engine/waits/activeNode";
+import { findCommonStartedNode } from "../../engine/waits/start";
+import { hasStagedMark } from "../../pacemaker/marks/staged";
+import { stagedMark } from "../../pacemaker/model/markNames";
+import { hotStandbyParts } from "../../pacemaker/plan/hotStandby";
 import { isHotToColdUnfinished, hotStandbyActiveNode, detectStandbyMode, reportStandbyDrift } from "./hotStandby";
-import { verifyOnRefresh } from "../primitives/verify";
-import { readAttributes } from "../../plan/primitive";
-import type { ReadRequest } from "../../lifecycle/resourceType";
+import { verifyOnRefresh } from "../primitive/verify";
+import { readAttributes } from "../../pacemaker/plan/primitive";
+import type { ReadRequest } from "../../engine/lifecycle/resourceType";
 import { addressOf } from "./addresses";
 import { toDeclaredGroup } from "./plan";
 import { reportEveryNodeDrift, withEveryNodeMembers } from "./everyNode";

@@ -1,9 +1,9 @@
 /** The inputs and the state of a ResourceGroup. */
 import { z } from "zod";
-import type { ResourceGroupArgs, ResourceGroupOutputs } from "../../sdk/resourceGroup";
+import type { ResourceGroupArgs, ResourceGroupOutputs } from "./resourceGroup";
 import { maxDisruptionSchema, resourceSchema } from "../commonSchema";
-import { inputsOf } from "../../lifecycle/define";
-import { checkOwnId, id, port, standby, strandedMail, survives, rejectInput } from "../../lifecycle/schema";
+import { inputsOf } from "../../engine/lifecycle/define";
+import { checkOwnId, id, port, standby, strandedMail, survives, rejectInput } from "../../engine/lifecycle/schema";
 
 export const schema = inputsOf<ResourceGroupArgs>()({
   members: z

@@ -2,9 +2,9 @@
  * Determines which members outlive their group. Pulumi deletes a group before its members, and does not tell the
  * provider whether it will delete the members too.
  */
-import type { Survivors } from "../../operations/marks/abandonedGroup";
-import type { ClusterSession } from "../../session/clusterSession";
-import { keptResourcesOf } from "../../lifecycle/keptResources";
+import type { Survivors } from "../../engine/changes/marks/abandonedGroup";
+import type { ClusterSession } from "../../engine/session/clusterSession";
+import { keptResourcesOf } from "../../engine/lifecycle/keptResources";
 
 const memberTypeNames = ["floatingIp", "systemdResource", "primitive"];
 

@@ -1,139 +1,60 @@
-/** The resource type behind `Alert`. */
-import { z } from "zod";
-import { observeShared } from "../../cluster/cibReader";
-import { PacemakerError } from "../../common/errors";
-import { readAlert, planAlert, planAlertDeletion, type DeclaredAlert } from "../../plan/alert";
-import { sameText } from "../../model/values";
-import { readAttributes } from "../../plan/primitive";
-import type { AlertArgs } from "../../sdk/alert";
-import { define, inputsOf } from "../../lifecycle/define";
-import { adopt, asStrings, attributes, connection, id, text } from "../../lifecycle/schema";
-import { previousIfSameObject } from "../../lifecycle/replacements";
-import { settingsLifecycle, withKeptWarning } from "./lifecycle";
-import { onEachNode } from "../../cluster/nodes/onEach";
+import type * as pulumi from "@pulumi/pulumi";
+import type { AttributeValue } from "../../engine/sdk/args";
+import type { SettingsArgs } from "./clusterProperties";
+import { resourceClass, type CommonOutputs } from "../../engine/sdk/resource";
+import { settingsTraits } from "../../pacemaker/model/traits";
 
-const isSingleLine = (value: string): boolean => value !== "" && !/\p{Cc}/u.test(value);
+type Attributes = Record<string, pulumi.Input<AttributeValue>>;
 
-/** The inputs that both an alert and its recipients have. */
-const sharedFields = {
-  description: text("a single-line string", isSingleLine).optional(),
-  options: attributes({}).optional(),
-  meta: attributes({}).optional(),
-};
+/** A recipient of an alert. */
+export interface AlertRecipientArgs {
+  /** The address, file or URL that the program receives as CRM_alert_recipient. */
+  value: pulumi.Input<string>;
+  /** What the recipient is for. Default: none. */
+  description?: pulumi.Input<string | undefined>;
+  /** Variables for the program. They override those of the alert. Default: none. */
+  options?: pulumi.Input<Attributes | undefined>;
+  /** `timeout` and `timestamp-format`. They override those of the alert. Default: none. */
+  meta?: pulumi.Input<Attributes | undefined>;
+}
 
-const schema = inputsOf<AlertArgs>()({
-  connection,
-  resourceId: id,
-  adopt: adopt.optional(),
-  path: text(
-    "the absolute path of the alert's program on the nodes",
-    (value) => isSingleLine(value) && value.startsWith("/"),
-  ),
-  ...sharedFields,
-  recipients: z
-    .array(
-      z.strictObject(
-        {
-          // The error message omits the value, because a recipient's address may contain a token.
-          value: z
-            .string({ error: "must be a single-line string" })
-            .refine(isSingleLine, { error: "must be a single-line string" }),
-          ...sharedFields,
-        },
-        { error: `must be an object such as { value: "someone@mail.example" }` },
-      ),
-    )
-    .refine((recipients) => new Set(recipients.map(({ value }) => value)).size === recipients.length, {
-      error: "names a recipient twice",
-    })
-    .optional(),
-});
-
-type Inputs = z.output<typeof schema>;
-
-const toDeclared = (inputs: Inputs): DeclaredAlert => ({
-  id: inputs.resourceId,
-  path: inputs.path,
-  description: inputs.description,
-  options: asStrings(inputs.options),
-  meta: asStrings(inputs.meta),
-  recipients: (inputs.recipients ?? []).map((recipient) => ({
-    value: recipient.value,
-    description: recipient.description,
-    options: asStrings(recipient.options),
-    meta: asStrings(recipient.meta),
-  })),
-});
-
-const lifecycle = settingsLifecycle<Inputs, object>({
-  plan(session, cib, inputs, previous) {
-    const previousInputs = previousIfSameObject(inputs, previous);
-    return {
-      commands: planAlert(
-        cib,
-        toDeclared(inputs),
-        previousInputs && toDeclared(previousInputs),
-        inputs.adopt === "update",
-      ),
-    };
-  },
-  planRemoval: (session, cib, state) => withKeptWarning(planAlertDeletion(cib, toDeclared(state))),
-
+export interface AlertArgs extends Omit<SettingsArgs, "resourceId" | "adopt"> {
+  /** The alert's id in the cluster's configuration. Default: the Pulumi name. A change replaces the alert. */
+  resourceId?: pulumi.Input<string> | undefined;
   /**
-   * Throws if the alert agent is not executable on a node. Pacemaker would only log that, and the alert would be lost
-   * unnoticed.
+   * What to do if the cluster already has an alert with this id that the program did not make. Default: the program
+   * takes it over if it is the same as declared, and refuses it with a list of the differences if it is not.
+   * "update": the program takes it over and changes it.
    */
-  async checkNodes(session, _observation, { resourceId, path }) {
-    const nodes = await onEachNode(session, async (clusterNode) => {
-      // Skip a node that cannot be reached.
-      const result = await clusterNode.host.exec(["/usr/bin/test", "-x", path], { reads: true }).catch(() => undefined);
-      return result?.code === 1 ? [clusterNode.node] : [];
-    });
-    if (nodes.length > 0)
-      throw new PacemakerError(
-        "conflict",
-        `${resourceId}: ${path} is missing or not executable on ${nodes.join(", ")}. Install it and make it executable ("chmod 755 ${path}") on ` +
-          `every node. Nothing was changed.`,
-        undefined,
-        { isOfMissing: true },
-      );
-  },
-});
+  adopt?: pulumi.Input<"update" | undefined>;
+  /** The absolute path of the program that Pacemaker runs at each event. The program must exist on every node. */
+  path: pulumi.Input<string>;
+  /** What the alert is for. Default: none. */
+  description?: pulumi.Input<string | undefined>;
+  /**
+   * Variables for the program (`pcs alert create options`). Variables that are not named here are left alone. Secrets
+   * are encrypted in Pulumi's state, but everybody who may read the cluster's configuration can read them there.
+   * Default: none.
+   */
+  options?: pulumi.Input<Attributes | undefined>;
+  /** `timeout` (30s), `timestamp-format` and `enabled` (true). Other attributes are left alone. Default: none. */
+  meta?: pulumi.Input<Attributes | undefined>;
+  /**
+   * The recipients. Those that others have added are left alone. Default: none, and the program runs once for each
+   * event.
+   */
+  recipients?: pulumi.Input<pulumi.Input<AlertRecipientArgs>[] | undefined>;
+}
 
-export const alert = define<object>()({
-  name: "alert",
-  schema,
-  ...lifecycle,
-
-  isPassive: true,
-  requiredFiles: ({ path }) => [String(path)],
-
-  async read({ session, state }) {
-    const { cib } = await observeShared(session);
-    const actualAlert = readAlert(cib, state.resourceId);
-    if (!actualAlert) return undefined;
-    const refresh = <Given extends Inputs | Recipient>(
-      stored: Given,
-      actual: DeclaredAlert | DeclaredAlert["recipients"][number],
-    ): Given => ({
-      ...stored,
-      ...(stored.description === undefined ? {} : { description: actual.description }),
-      ...(stored.options ? { options: readAttributes(actual.options, stored.options, sameText) } : {}),
-      ...(stored.meta ? { meta: readAttributes(actual.meta, stored.meta) } : {}),
-    });
-    return {
-      ...refresh(state, actualAlert),
-      path: actualAlert.path,
-      ...(state.recipients
-        ? {
-            recipients: state.recipients.flatMap((recipient) => {
-              const actualRecipient = actualAlert.recipients.find(({ value }) => value === recipient.value);
-              return actualRecipient ? [refresh(recipient, actualRecipient)] : [];
-            }),
-          }
-        : {}),
-    };
-  },
-});
-
-type Recipient = NonNullable<Inputs["recipients"]>[number];
+/**
+ * A program that Pacemaker runs at each event of the cluster, such as a lost node or a failed operation (`pcs alert
+ * create`, `pcs alert recipient add`). It starts and stops nothing by itself.
+ *
+ * @example
+ * new Alert("mail", { path: "/usr/local/bin/alert_smtp", recipients: [{ value: "oncall@mail.example" }] });
+ */
+export class Alert extends resourceClass<AlertArgs, CommonOutputs>({
+  type: "Alert",
+  traits: settingsTraits,
+  outputs: {},
+}) {}

@@ -1,131 +1,65 @@
-/** The resource types behind `ResourceDefaults` and `OperationDefaults`. */
-import { isDeepStrictEqual } from "node:util";
-import { z } from "zod";
-import { observe, observeShared } from "../../cluster/cibReader";
-import { movingMark, stagedMark } from "../../model/markNames";
-import { validateOperationAttributes, validateResourceMeta } from "../../model/metaNames";
-import { isRuleNestedTooDeep, maxRuleDepth } from "../../model/ruleLanguage";
-import { parseScore } from "../../model/score";
-import { objectMark } from "../../marks/owner";
-import {
-  originalDefaultValues,
-  findDefaultsSet,
-  planDefaults,
-  planDefaultsDeletion,
-  readDefaultsRule,
-  type DeclaredDefaults,
-} from "../../plan/defaults";
-import { readAttributes } from "../../plan/primitive";
-import type { DefaultsScope } from "../../pcs/commands";
-import type { DefaultsArgs, DefaultsOutputs } from "../../sdk/defaults";
-import { define, inputsOf } from "../../lifecycle/define";
-import { adopt, asStrings, attributes, connection, id, text, rejectInput } from "../../lifecycle/schema";
-import { sameIdReplacementInputs } from "../../lifecycle/replacements";
-import { settingsLifecycle, withKeptWarning } from "./lifecycle";
-import { withoutMarked } from "./ownedValues";
-import { defaultsNodes } from "../nodeInputs";
+import type * as pulumi from "@pulumi/pulumi";
+import type { AttributeValue } from "../../engine/sdk/args";
+import type { SettingsArgs, SettingsOutputs } from "./clusterProperties";
+import { resourceClass, type CommonOutputs } from "../../engine/sdk/resource";
+import { settingsTraits } from "../../pacemaker/model/traits";
 
-const expectedScore = `a whole number, "INFINITY" or "-INFINITY"`;
-
-const rule = text(
-  `a rule in pcs's own language, such as "resource ocf:heartbeat:IPaddr2"`,
-  (value) => value.trim() !== "" && !/\p{Cc}/u.test(value),
-).refine((value) => !isRuleNestedTooDeep(value), { error: `has parentheses nested more than ${maxRuleDepth} deep` });
-
-const reservedMarkReason = "it is reserved for this package's own use";
-
-const schemaFor = (validateValues: typeof validateResourceMeta) =>
-  inputsOf<DefaultsArgs>()({
-    connection,
-    resourceId: id,
-    adopt: adopt.optional(),
-    values: attributes({ [stagedMark]: reservedMarkReason, [movingMark]: reservedMarkReason }).superRefine(
-      (values, context) => {
-        for (const [name, message] of validateValues(asStrings(values))) rejectInput(context, [name], message);
-      },
-    ),
-    rule: rule.optional(),
-    score: z
-      .union([z.number(), z.string()])
-      .refine((value) => /^[+-]?(\d+|INFINITY)$/.test(String(value)), { error: `must be ${expectedScore}` })
-      .optional(),
-  });
-
-type Inputs = z.output<ReturnType<typeof schemaFor>>;
-type Outputs = Partial<DefaultsOutputs>;
-
-/** Defines a resource type for one set of meta attributes in `rsc_defaults` or `op_defaults`. */
-function defineDefaultsType(name: string, scope: DefaultsScope, validateValues: typeof validateResourceMeta) {
-  const toDeclared = ({ resourceId, values, rule, score }: Inputs) =>
-    ({
-      of: scope,
-      id: resourceId,
-      values: asStrings(values),
-      rule,
-      score: score === undefined ? undefined : String(score),
-    }) satisfies DeclaredDefaults;
-
-  const lifecycle = settingsLifecycle<Inputs, Outputs>({
-    plan(session, cib, inputs, previous, isPreview) {
-      const desired = toDeclared(inputs);
-      const left = isPreview ? undefined : session.journal.replacements.defaultsLeftFor(inputs.resourceId);
-      const previousState = previous ?? (left?.unchangedState as (Inputs & Outputs) | undefined);
-      const baseline =
-        previousState && previousState.resourceId === inputs.resourceId
-          ? { ...toDeclared(previousState), spelledRule: previousState.spelledRule, before: previousState.before }
-          : undefined;
-      const isRecreated = left !== undefined;
-      const adopts = inputs.adopt === "update" || isRecreated;
-      const originals = originalDefaultValues(cib, desired, baseline);
-      return {
-        commands: planDefaults(cib, desired, baseline, adopts),
-        // A value that an update finds in a marked set, and declares for the first time, is an operator's.
-        outputs: { before: baseline ? originals : withoutMarked(cib, originals, () => objectMark(desired.id)) },
-      };
-    },
-    planRemoval(session, cib, state) {
-      const replacement = sameIdReplacementInputs(session, state) as Inputs | undefined;
-      const isUnchanged = replacement !== undefined && isDeepStrictEqual(toDeclared(replacement), toDeclared(state));
-      session.journal.replacements.recordLeftDefaults(state.resourceId, {
-        unchangedState: isUnchanged ? state : undefined,
-      });
-      // The replacement is identical. Removing the values in between would move resources twice.
-      if (isUnchanged) return { commands: [] };
-      return withKeptWarning(planDefaultsDeletion(cib, { ...toDeclared(state), before: state.before }));
-    },
-  });
-
-  return define<DefaultsOutputs>()({
-    name,
-    schema: schemaFor(validateValues),
-    ...lifecycle,
-    nodeInputs: defaultsNodes(scope),
-    importedOutputs: ({ values, rule }) => ({ before: asStrings(values), spelledRule: rule }),
-
-    async awaitReady({ session, inputs, applied }) {
-      await lifecycle.awaitReady({ session, inputs, applied });
-      const { cib } = await observe(session);
-      const defaultsSet = findDefaultsSet(cib, scope, inputs.resourceId);
-      return { spelledRule: defaultsSet && readDefaultsRule(defaultsSet) };
-    },
-
-    async read({ session, state }) {
-      const { cib } = await observeShared(session);
-      const defaultsSet = findDefaultsSet(cib, scope, state.resourceId);
-      if (!defaultsSet) return undefined;
-      const actualRule = readDefaultsRule(defaultsSet);
-      const { score } = defaultsSet.element.attributes;
-      const isSameScore = parseScore(score) === parseScore(String(state.score ?? 0));
-      return {
-        ...state,
-        values: readAttributes(defaultsSet.values, state.values)!,
-        rule: actualRule === state.spelledRule ? state.rule : actualRule,
-        score: state.score === undefined || isSameScore ? state.score : (score ?? 0),
-      };
-    },
-  });
+export interface DefaultsArgs extends Omit<SettingsArgs, "resourceId" | "adopt"> {
+  /** The id of the set in the cluster's configuration. Default: the Pulumi name. A change replaces the set. */
+  resourceId?: pulumi.Input<string> | undefined;
+  /**
+   * What to do if the cluster already has a set with this id that the program did not make. Default: the program
+   * takes it over if it is the same as declared, and refuses it with a list of the differences if it is not.
+   * "update": the program takes it over and changes it.
+   */
+  adopt?: pulumi.Input<"update" | undefined>;
+  /**
+   * The values by name. Further values that others have put into the set are left alone. A value that is removed from the
+   * program, or whose resource is deleted, is restored to its previous value.
+   */
+  values: pulumi.Input<Record<string, pulumi.Input<AttributeValue>>>;
+  /**
+   * When the values apply, as a rule in the syntax of pcs. Default: always.
+   *
+   * @example
+   * rule: "resource ocf:heartbeat:IPaddr2 and date-spec hours=8-17 weekdays=1-5"
+   */
+  rule?: pulumi.Input<string | undefined>;
+  /**
+   * The priority of the set: a whole number or "INFINITY". If several sets define the same name, the one with the
+   * highest score applies. Default 0.
+   */
+  score?: pulumi.Input<number | string | undefined>;
 }
 
-export const resourceDefaults = defineDefaultsType("resourceDefaults", "resources", validateResourceMeta);
+/** The outputs of the resource, in addition to its inputs. */
+export interface DefaultsOutputs extends SettingsOutputs {
+  /** The rule as pcs shows it. */
+  spelledRule: string | undefined;
+}
 
-export const operationDefaults = defineDefaultsType("operationDefaults", "operations", validateOperationAttributes);
+/**
+ * Defaults for the meta attributes of all resources, or of those that a rule selects (`pcs resource defaults set
+ * create`). Other sets in the cluster are left alone. The preview says what the cluster will do.
+ *
+ * @example
+ * new ResourceDefaults("stay", { values: { "resource-stickiness": 100 } });
+ */
+export class ResourceDefaults extends resourceClass<DefaultsArgs, CommonOutputs & DefaultsOutputs>({
+  type: "ResourceDefaults",
+  traits: settingsTraits,
+  outputs: { spelledRule: null, before: null },
+}) {}
+
+/**
+ * Defaults for the operations of all resources, or of those that a rule selects (`pcs resource op defaults set
+ * create`).
+ *
+ * @example
+ * new OperationDefaults("patience", { values: { timeout: "60s" }, rule: "op monitor" });
+ */
+export class OperationDefaults extends resourceClass<DefaultsArgs, CommonOutputs & DefaultsOutputs>({
+  type: "OperationDefaults",
+  traits: settingsTraits,
+  outputs: { spelledRule: null, before: null },
+}) {}

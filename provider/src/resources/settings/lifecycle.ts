@@ -2,17 +2,17 @@
  * The handlers that the settings types share. Settings are CIB objects that do not run, such as cluster properties,
  * defaults, tags and alerts. They may also hold values that the program did not set.
  */
-import { waitForScheduledActions } from "../../await/idle";
-import type { Observation } from "../../cluster/observation";
-import type { CommonInputs } from "../../manifest/inputs";
-import { previewChange } from "../../preview/changePreview";
-import { observeShared } from "../../cluster/cibReader";
-import { validateOnCopy, transact } from "../../cluster/transaction/transact";
-import type { Cib } from "../../model/cib";
-import type { PcsCommand } from "../../pcs/commands";
-import type { ClusterSession } from "../../session/clusterSession";
-import type { ResourceType, FamilyMembers } from "../../lifecycle/resourceType";
-import { settingsTraits } from "../../manifest/traits";
+import { waitForScheduledActions } from "../../engine/waits/idle";
+import type { Observation } from "../../pacemaker/cib/observation";
+import type { CommonInputs } from "../../engine/manifest/inputs";
+import { previewChange } from "../../engine/preview/changePreview";
+import { observeShared } from "../../pacemaker/cib/cibReader";
+import { validateOnCopy, transact } from "../../pacemaker/transaction/transact";
+import type { Cib } from "../../pacemaker/model/cib";
+import type { PcsCommand } from "../../pacemaker/pcs/commands";
+import type { ClusterSession } from "../../engine/session/clusterSession";
+import type { ResourceType, FamilyMembers } from "../../engine/lifecycle/resourceType";
+import { settingsTraits } from "../../pacemaker/model/traits";
 
 /** The pcs commands for a change of settings, and the outputs to store afterwards. */
 export interface SettingsPlan<Outputs> {

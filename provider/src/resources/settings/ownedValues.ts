@@ -1,9 +1,9 @@
 /** Decides which original value a setting has, also when it moves between two resources or two stacks. */
-import { ownerOf } from "../../marks/owner";
-import type { Cib } from "../../model/cib";
-import { isSecretOption } from "../../model/secrets";
-import type { ClusterSession } from "../../session/clusterSession";
-import type { Values } from "../../model/values";
+import { ownerOf } from "../../pacemaker/marks/owner";
+import type { Cib } from "../../pacemaker/model/cib";
+import { isSecretOption } from "../../pacemaker/model/secrets";
+import type { ClusterSession } from "../../engine/session/clusterSession";
+import type { Values } from "../../pacemaker/model/values";
 
 /**
  * Leaves out the settings that have an owner mark. A stack has created them, so the value that a resource finds is not

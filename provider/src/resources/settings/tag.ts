@@ -1,78 +1,42 @@
-/** The resource type behind `Tag`. */
-import { z } from "zod";
-import { observeShared } from "../../cluster/cibReader";
-import { refusedChange } from "../../common/errors";
-import { missingTagResources, planTag, planTagDeletion, readTagResources, type DeclaredTag } from "../../plan/tag";
-import type { TagArgs } from "../../sdk/tag";
-import { define, inputsOf } from "../../lifecycle/define";
-import { adopt, connection, id } from "../../lifecycle/schema";
-import { previousIfSameObject } from "../../lifecycle/replacements";
-import { settingsLifecycle, withKeptWarning } from "./lifecycle";
-import { dependencyTimeoutSeconds, waitForDependencies } from "../../operations/dependencies";
-import { tagTraits } from "../../manifest/traits";
+import type * as pulumi from "@pulumi/pulumi";
+import type { SettingsArgs } from "./clusterProperties";
+import { idOf, type ResourceReference } from "../../engine/sdk/reference";
+import { resourceClass, type CommonOutputs } from "../../engine/sdk/resource";
+import { tagTraits } from "../../pacemaker/model/traits";
 
-const schema = inputsOf<TagArgs<string>>()({
-  connection,
-  resourceId: id,
-  adopt: adopt.optional(),
-  resources: z
-    .array(id, { error: "must be a list of resources or their ids" })
-    .min(1, "is empty, but a tag must have at least one resource")
-    .refine((ids) => new Set(ids).size === ids.length, { error: "names a resource twice" }),
-});
+export interface TagArgs<Reference = ResourceReference> extends Omit<SettingsArgs, "resourceId" | "adopt"> {
+  /** The tag's id in the cluster's configuration. Default: the Pulumi name. A change replaces the tag. */
+  resourceId?: pulumi.Input<string> | undefined;
+  /**
+   * What to do if the cluster already has a tag with this id that the program did not make. Default: the program
+   * takes it over if it has all declared resources, and refuses it if not. "update": the program takes it over and
+   * changes it.
+   */
+  adopt?: pulumi.Input<"update" | undefined>;
+  /** The resources, groups and clones, or their ids. Resources that others add to the tag are left alone. */
+  resources: pulumi.Input<Reference[]>;
+}
 
-type Inputs = z.output<typeof schema>;
+/** The outputs in which resource references are resolved to ids. */
+interface TagOutputs {
+  resources: string[];
+}
 
-const toDeclared = ({ resourceId, resources }: Inputs): DeclaredTag => ({ id: resourceId, resources });
-
-const lifecycle = settingsLifecycle<Inputs, object>({
-  plan(session, cib, inputs, previous, isPreview) {
-    const desired = toDeclared(inputs);
-    const previousInputs = previousIfSameObject(inputs, previous);
-    const missing = isPreview ? missingTagResources(cib, desired) : [];
-    const existing = desired.resources.filter((resource) => !missing.includes(resource));
-    // In a preview, omit resources that the program may still create.
-    return {
-      commands: planTag(
-        cib,
-        { ...desired, resources: existing },
-        previousInputs && toDeclared(previousInputs),
-        inputs.adopt === "update",
-      ),
-    };
-  },
-  planRemoval(session, cib, state) {
-    const { commands, kept, named: referrers } = planTagDeletion(cib, toDeclared(state));
-    const scope = `; ${referrers.join(", ")} now applies only to these, and no longer to ${state.resources.join(", ")}`;
-    return withKeptWarning({ commands, kept }, referrers.length === 0 ? "" : scope);
-  },
-  waitForDependencies: (session, inputs) =>
-    waitForDependencies(
-      session,
-      (cib) => missingTagResources(cib, toDeclared(inputs)),
-      (missing) =>
-        refusedChange(
-          `${inputs.resourceId}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds(session)} s to create the ` +
-            `tag. Pass the resources themselves (resources: [spool]), so that they are created first, or fix the id.`,
-        ),
-    ),
-});
-
-export const tag = define<object>()({
-  name: "tag",
-  schema,
-  ...lifecycle,
-
-  // The tag may have been deleted with its last resource. A constraint on the tag cannot be restored without it.
-  blocksStart({ session, inputs: { resourceId } }) {
-    return session.program.declaredOn([resourceId]).some((id) => session.journal.startBlockers.blocksStart(id));
-  },
-
+/**
+ * A name for several resources (`pcs tag create`). Constraints and `pcs resource disable` accept it in place of a
+ * resource. It starts and stops nothing by itself. A new resource waits for the new constraints on its tags as for
+ * its own. If the constraints are there already, it may start before the tag names it, and move then.
+ *
+ * @example
+ * const night = new Tag("night", { resources: [smtp.group, web] });
+ * new LocationConstraint("away", { resource: night, node: "node-03", score: "-INFINITY" });
+ */
+export class Tag extends resourceClass<TagArgs, CommonOutputs & TagOutputs>({
+  type: "Tag",
   traits: tagTraits,
-
-  async read({ session, state }) {
-    const { cib } = await observeShared(session);
-    const tagged = readTagResources(cib, state.resourceId);
-    return tagged && { ...state, resources: state.resources.filter((resource) => tagged.includes(resource)) };
-  },
-});
+  outputs: {},
+  prepare: ({ resources, ...args }) => ({
+    ...args,
+    resources: Array.isArray(resources) ? resources.map(idOf) : resources,
+  }),
+}) {}

@@ -1,25 +1,25 @@
 /** Creates and updates a SystemdResource. */
-import { connectToAllHosts } from "../../cluster/nodes/nodeSet";
-import { findUnit } from "../../cluster/systemd/findUnit";
-import { reserveBatchSlot } from "../../cluster/transaction/batchSlots";
-import type { BatchSlot } from "../../cluster/transaction/plan";
-import { transact } from "../../cluster/transaction/transact";
-import type { Applied, ChangeRequest } from "../../lifecycle/resourceType";
-import { isInHotStandbyClone } from "../../model/hotStandby";
-import { changeUnit, stopAndDisableUnitHook } from "../../operations/changeUnit";
-import { awaitHandover } from "../../operations/handover";
+import { connectToAllHosts } from "../../pacemaker/nodes/nodeSet";
+import { findUnit } from "../../pacemaker/systemd/findUnit";
+import { reserveBatchSlot } from "../../pacemaker/transaction/batchSlots";
+import type { BatchSlot } from "../../pacemaker/transaction/plan";
+import { transact } from "../../pacemaker/transaction/transact";
+import type { Applied, ChangeRequest } from "../../engine/lifecycle/resourceType";
+import { isInHotStandbyClone } from "../../pacemaker/model/hotStandby";
+import { changeUnit, stopAndDisableUnitHook } from "../../engine/changes/changeUnit";
+import { awaitHandover } from "../../engine/changes/handover";
 import {
   cleanUpBlocked,
   cleanUpFailedInstances,
   recordAppliedMember,
   prepareMember,
   cleanUpAfterChange,
-} from "../../operations/member";
-import { checkCrashReport, withCrashReport } from "./crashReport";
+} from "../../engine/changes/member";
+import { checkCrashReport, withCrashReport } from "./crashReport/apply";
 import { deriveChange, desiredPrimitive, planUnit, registrationOf, unitOfAgent } from "./plan";
-import { recordVerifySync } from "./postfix/acceptedDifferences";
-import { checkPlannedPostfix, checkPostfix, checkSpoolOnNewNodes } from "./postfix/checks";
-import { assertUnitChangeStrandsNoMail, readQueuesOutput } from "./postfix/mailQueues";
+import { recordVerifySync } from "../../mail/service/acceptedDifferences";
+import { checkPlannedPostfix, checkPostfix, checkSpoolOnNewNodes } from "../../mail/service/checks";
+import { assertUnitChangeStrandsNoMail, readQueuesOutput } from "../../mail/service/mailQueues";
 import type { Inputs, State, UnitState } from "./schema";
 import { findServiceNode, withoutNode } from "./takeover";
 

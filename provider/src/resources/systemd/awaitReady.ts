@@ -1,11 +1,11 @@
 /** Waits until a SystemdResource runs. */
-import { waitForMember } from "../../await/hotStandby";
-import { waitForStart } from "../../await/start";
-import { observeRecent } from "../../cluster/cibReader";
-import type { Request } from "../../lifecycle/resourceType";
-import { isInHotStandbyClone } from "../../model/hotStandby";
-import { joinOnceStarted } from "../../operations/requiredService";
-import { verifyStarted } from "../primitives/verify";
+import { waitForMember } from "../../engine/waits/hotStandby";
+import { waitForStart } from "../../engine/waits/start";
+import { observeRecent } from "../../pacemaker/cib/cibReader";
+import type { Request } from "../../engine/lifecycle/resourceType";
+import { isInHotStandbyClone } from "../../pacemaker/model/hotStandby";
+import { joinOnceStarted } from "../../engine/changes/requiredService";
+import { verifyStarted } from "../primitive/verify";
 import { unitOfAgent } from "./plan";
 import type { Inputs, UnitState } from "./schema";
 

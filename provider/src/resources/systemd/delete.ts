@@ -1,15 +1,15 @@
 /** Deletes a SystemdResource. */
-import { observeRecent } from "../../cluster/cibReader";
-import { isBeingReplaced } from "../../lifecycle/replacements";
-import type { DeleteRequest } from "../../lifecycle/resourceType";
-import { servingNodeOf } from "../../marks/serving";
-import { prepareRemoval } from "../../operations/requiredService";
-import { findSystemdUnitName, warnOfMailLeftBehind } from "../../remotePostfix/strandedMail";
-import { deleteDeclaredPrimitive, willMemberReturn } from "../primitives/lifecycle";
-import { deleteCrashReport, planCrashReportRemoval } from "./crashReport";
+import { observeRecent } from "../../pacemaker/cib/cibReader";
+import { isBeingReplaced } from "../../engine/lifecycle/replacements";
+import type { DeleteRequest } from "../../engine/lifecycle/resourceType";
+import { servingNodeOf } from "../../pacemaker/marks/serving";
+import { prepareRemoval } from "../../engine/changes/requiredService";
+import { findSystemdUnitName, warnOfMailLeftBehind } from "../../mail/queues/strandedMail";
+import { deleteDeclaredPrimitive, willMemberReturn } from "../primitive/lifecycle";
+import { deleteCrashReport, planCrashReportRemoval } from "./crashReport/apply";
 import { registeredUnitOf, toDeclaredPrimitive } from "./plan";
-import { recordAcceptedDifferences } from "./postfix/acceptedDifferences";
-import { assertDeleteStrandsNoMail } from "./postfix/checks";
+import { recordAcceptedDifferences } from "../../mail/service/acceptedDifferences";
+import { assertDeleteStrandsNoMail } from "../../mail/service/checks";
 import type { State } from "./schema";
 
 export async function deleteUnit({ session, state, isRollback }: DeleteRequest<State>): Promise<void> {

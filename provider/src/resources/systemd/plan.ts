@@ -1,26 +1,26 @@
 /** Derives from the inputs of a SystemdResource what changes in the CIB. Nothing here asks a node. */
-import type { UnitOnNodes } from "../../cluster/systemd/findUnit";
-import { assertNoSecondManager } from "../../cluster/systemd/managers";
-import type { Plan } from "../../cluster/transaction/plan";
-import { replacedId } from "../../lifecycle/replacements";
-import { asStrings } from "../../lifecycle/schema";
-import type { Cib } from "../../model/cib";
-import { hotStandbyCloneId } from "../../model/hotStandby";
-import { shortUnitName } from "../../model/unit";
-import { restorePrimitiveCommands } from "../../operations/marks/restore";
-import { withStartBlockers } from "../../operations/marks/startBlockers";
-import { earlyStartCommands } from "../../operations/requiredService";
-import { operationsFromInputs } from "../../plan/operations";
+import type { UnitOnNodes } from "../../pacemaker/systemd/findUnit";
+import { assertNoSecondManager } from "../../pacemaker/systemd/managers";
+import type { Plan } from "../../pacemaker/transaction/plan";
+import { replacedId } from "../../engine/lifecycle/replacements";
+import { asStrings } from "../../engine/lifecycle/schema";
+import type { Cib } from "../../pacemaker/model/cib";
+import { hotStandbyCloneId } from "../../pacemaker/model/hotStandby";
+import { shortUnitName } from "../../pacemaker/model/unit";
+import { restorePrimitiveCommands } from "../../engine/changes/marks/restore";
+import { withStartBlockers } from "../../engine/changes/marks/startBlockers";
+import { earlyStartCommands } from "../../engine/changes/requiredService";
+import { operationsFromInputs } from "../../pacemaker/plan/operations";
 import {
   adoptedPrimitiveBaseline,
   planPrimitive,
   type DeclaredPrimitive,
   type PreviousPrimitive,
-} from "../../plan/primitive";
-import { releaseSurplusBans } from "../../plan/requiredServices";
-import type { ClusterSession } from "../../session/clusterSession";
+} from "../../pacemaker/plan/primitive";
+import { releaseSurplusBans } from "../../pacemaker/plan/requiredServices";
+import type { ClusterSession } from "../../engine/session/clusterSession";
 import { restoreHotStandbyCommands } from "../group/hotStandby";
-import type { Registration } from "./crashReport";
+import type { Registration } from "./crashReport/apply";
 import type { Inputs, State } from "./schema";
 
 /** How the declared primitive relates to the one in the CIB. The check, the preview and the update all start from it. */

@@ -1,18 +1,18 @@
 /** Checks a new or changed SystemdResource against the cluster, without changing anything. */
-import { observeShared } from "../../cluster/cibReader";
-import { findUnit } from "../../cluster/systemd/findUnit";
+import { observeShared } from "../../pacemaker/cib/cibReader";
+import { findUnit } from "../../pacemaker/systemd/findUnit";
 import { ignoreWarning } from "../../common/reporter";
-import { previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
-import type { ChangeRequest } from "../../lifecycle/resourceType";
-import { checkUnitTakeover } from "../../operations/changeUnit";
-import { withComingGate } from "../../operations/gate";
-import { withoutReleasingResources } from "../../operations/handover";
-import { planPrimitive } from "../../plan/primitive";
-import { warmUpConnections } from "../../preview/warmUp";
-import { checkCrashReport, describeCrashReport } from "./crashReport";
+import { previousIfSameObject, withoutReplaced } from "../../engine/lifecycle/replacements";
+import type { ChangeRequest } from "../../engine/lifecycle/resourceType";
+import { checkUnitTakeover } from "../../engine/changes/changeUnit";
+import { withComingGate } from "../../engine/changes/gate";
+import { withoutReleasingResources } from "../../engine/changes/handover";
+import { planPrimitive } from "../../pacemaker/plan/primitive";
+import { warmUpConnections } from "../../engine/preview/warmUp";
+import { checkCrashReport, describeCrashReport } from "./crashReport/apply";
 import { deriveChange, desiredPrimitive, isSameUnit, registrationOf, toDeclaredPrimitive } from "./plan";
-import { checkPlannedPostfix, checkPostfix, warnOfChangedPostfix } from "./postfix/checks";
-import { assertUnitChangeStrandsNoMail } from "./postfix/mailQueues";
+import { checkPlannedPostfix, checkPostfix, warnOfChangedPostfix } from "../../mail/service/checks";
+import { assertUnitChangeStrandsNoMail } from "../../mail/service/mailQueues";
 import type { Inputs } from "./schema";
 import { checkServiceTakeover } from "./takeover";
 

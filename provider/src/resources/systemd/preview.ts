@@ -1,18 +1,23 @@
 /** Reports what the cluster will do after an update or a replacement of a SystemdResource. */
-import type { Observation } from "../../cluster/observation";
-import { findUnit } from "../../cluster/systemd/findUnit";
-import { assertNoSecondManager } from "../../cluster/systemd/managers";
+import type { Observation } from "../../pacemaker/cib/observation";
+import { findUnit } from "../../pacemaker/systemd/findUnit";
+import { assertNoSecondManager } from "../../pacemaker/systemd/managers";
 import { ignoreWarning } from "../../common/reporter";
-import type { ChangeRequest } from "../../lifecycle/resourceType";
-import { holdStoppedCommands } from "../../marks/staged";
-import { withLaterGroupMembers } from "../../model/cib";
-import { fullUnitName } from "../../model/unit";
-import { withoutReleasingResources } from "../../operations/handover";
-import { planPrimitive } from "../../plan/primitive";
-import type { ChangeStep } from "../../preview/pendingChange";
-import { previewPrimitiveChange } from "../../preview/resourcePreview";
-import type { ClusterSession } from "../../session/clusterSession";
-import { checkCrashReport, describeCrashReport, involvesCrashReport, planCrashReportRemoval } from "./crashReport";
+import type { ChangeRequest } from "../../engine/lifecycle/resourceType";
+import { holdStoppedCommands } from "../../pacemaker/marks/staged";
+import { withLaterGroupMembers } from "../../pacemaker/model/cib";
+import { fullUnitName } from "../../pacemaker/model/unit";
+import { withoutReleasingResources } from "../../engine/changes/handover";
+import { planPrimitive } from "../../pacemaker/plan/primitive";
+import type { ChangeStep } from "../../engine/preview/pendingChange";
+import { previewPrimitiveChange } from "../../engine/preview/resourcePreview";
+import type { ClusterSession } from "../../engine/session/clusterSession";
+import {
+  checkCrashReport,
+  describeCrashReport,
+  involvesCrashReport,
+  planCrashReportRemoval,
+} from "./crashReport/apply";
 import { deriveChange, isSameUnit, registeredUnitOf, toDeclaredPrimitive } from "./plan";
 import type { Inputs, State } from "./schema";
 

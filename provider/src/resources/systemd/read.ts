@@ -1,14 +1,14 @@
 /** Reads a SystemdResource from the cluster, for a refresh or an import. */
-import { observeShared } from "../../cluster/cibReader";
-import type { ReadRequest } from "../../lifecycle/resourceType";
-import type { Properties } from "../../manifest/inputs";
-import type { Primitive } from "../../model/cib";
-import { shortUnitName } from "../../model/unit";
-import { readMonitorInterval, readTimeouts } from "../../plan/operations";
-import { readMetaState } from "../../plan/primitive";
-import { importedMemberInputs } from "../primitives/importedInputs";
+import { observeShared } from "../../pacemaker/cib/cibReader";
+import type { ReadRequest } from "../../engine/lifecycle/resourceType";
+import type { Properties } from "../../engine/manifest/inputs";
+import type { Primitive } from "../../pacemaker/model/cib";
+import { shortUnitName } from "../../pacemaker/model/unit";
+import { readMonitorInterval, readTimeouts } from "../../pacemaker/plan/operations";
+import { readMetaState } from "../../pacemaker/plan/primitive";
+import { importedMemberInputs } from "../primitive/importedInputs";
 import { unitOfAgent } from "./plan";
-import { refreshPostfix } from "./postfix/refresh";
+import { refreshPostfix } from "../../mail/service/refresh";
 import type { State } from "./schema";
 import { readUnitDrift } from "./unitDrift";
 

@@ -1,6 +1,6 @@
 /** The inputs and the state of a SystemdResource. */
 import { z } from "zod";
-import { inputsOf } from "../../lifecycle/define";
+import { inputsOf } from "../../engine/lifecycle/define";
 import {
   checkOwnId,
   flag,
@@ -11,11 +11,11 @@ import {
   strandedMail,
   unit,
   withoutColdStandby,
-} from "../../lifecycle/schema";
-import type { Properties } from "../../manifest/inputs";
-import type { SystemdResourceArgs, SystemdResourceOutputs } from "../../sdk/systemdResource";
+} from "../../engine/lifecycle/schema";
+import type { Properties } from "../../engine/manifest/inputs";
+import type { SystemdResourceArgs, SystemdResourceOutputs } from "./systemdResource";
 import { maxDisruptionSchema, memberSchema } from "../commonSchema";
-import type { CrashReportState } from "./crashReport";
+import type { CrashReportState } from "./crashReport/apply";
 
 export const schema = inputsOf<SystemdResourceArgs>()({
   unit,

@@ -1,12 +1,12 @@
 /** Decides whether the unit of a new SystemdResource runs already, and is taken over on its node without a stop. */
-import type { UnitOnNodes } from "../../cluster/systemd/findUnit";
-import { findNodeOfNewGroup } from "../../lifecycle/servingNode";
-import { servingNodeOf } from "../../marks/serving";
-import type { Cib } from "../../model/cib";
-import { hasPostfixOfUnit } from "../../postfix/stacks";
-import type { ClusterSession } from "../../session/clusterSession";
-import { previewTakeover, type NewResource } from "../primitives/takeover";
-import { assertSamePostfix } from "./postfix/setup";
+import type { UnitOnNodes } from "../../pacemaker/systemd/findUnit";
+import { findNodeOfNewGroup } from "../../engine/lifecycle/servingNode";
+import { servingNodeOf } from "../../pacemaker/marks/serving";
+import type { Cib } from "../../pacemaker/model/cib";
+import { hasPostfixOfUnit } from "../../mail/model/stacks";
+import type { ClusterSession } from "../../engine/session/clusterSession";
+import { previewTakeover, type NewResource } from "../primitive/takeover";
+import { assertSamePostfix } from "../../mail/service/setup";
 
 /** Returns the node that runs the unit of a new group member, and has an address of that group. */
 export async function findServiceNode(

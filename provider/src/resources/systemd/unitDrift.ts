@@ -1,12 +1,12 @@
 /** Finds how the nodes differ from a SystemdResource. The resource's next update repairs that. */
-import { findEnabledUnits } from "../../cluster/systemd/enabledUnits";
-import type { ClusterStatus } from "../../model/status";
-import type { ClusterSession } from "../../session/clusterSession";
-import { readCrashReport, type ServiceState } from "./crashReport";
-import { queryNodes } from "../../cluster/nodes/onEach";
-import { inspectUnit } from "../../cluster/systemd/inspect";
-import { hasReplaced } from "../../cluster/systemd/resolveUnit";
-import { fullUnitName, type Unit } from "../../model/unit";
+import { findEnabledUnits } from "../../pacemaker/systemd/enabledUnits";
+import type { ClusterStatus } from "../../pacemaker/model/status";
+import type { ClusterSession } from "../../engine/session/clusterSession";
+import { readCrashReport, type ServiceState } from "./crashReport/apply";
+import { queryNodes } from "../../pacemaker/nodes/onEach";
+import { inspectUnit } from "../../pacemaker/systemd/inspect";
+import { hasReplaced } from "../../pacemaker/systemd/resolveUnit";
+import { fullUnitName, type Unit } from "../../pacemaker/model/unit";
 
 interface UnitState extends ServiceState {
   readonly registeredUnit: string;

@@ -1,0 +1,58 @@
+/** Finds the values of a resource that Pulumi must encrypt although the program may not have marked them. */
+import { secrecyOf } from "../../common/secrecy";
+import { isSecretName } from "../../common/secretNames";
+import { isProperties, type Properties } from "../manifest/inputs";
+import { findHiddenSettings, type DeclaredSettings } from "../../mail/configuration/model/secretSettings";
+import type { SecretPaths } from "./inputSecrets";
+import type { ResourceType } from "./resourceType";
+import { unknownValue } from "./schema";
+
+type Path = SecretPaths[number];
+
+/** The classes mark the secrets in these inputs. */
+const markedByClasses = ["connection", "quorumDevice.connection", "credentials", "files", "maps", "tls.key"];
+
+/** These name something, also if they contain a word such as "token". */
+const publicInputs = ["resourceId", "agent", "path"];
+
+/** The properties in which the program chooses the names of the values. */
+const namedValues = ["options", "meta", "attributes", "properties", "values", "operations", "before"];
+
+/**
+ * Returns the paths of the likely and the possible secrets among the inputs, and among the original values in `before`.
+ * A path ends at the first list, because Pulumi encrypts a list with a secret as a whole.
+ *
+ * @param declared the paths that the program has marked. They are left out, as are those that the class marks.
+ */
+export function findUnmarkedSecrets(type: ResourceType, properties: Properties, declared: SecretPaths = []): Path[] {
+  const { main, master } = properties;
+  const [parameters = {}, services = {}] = [main, master].map((one) => (isProperties(one) ? one : undefined));
+  const settings = findHiddenSettings({ main: parameters, master: services } as DeclaredSettings);
+
+  const isSecret = (path: Path, value: string): boolean => {
+    const [input = "", key = ""] = path;
+    const name = path.at(-1)!;
+    if (input === "main" || input === "master") return settings.has(key);
+    if (input === "before" && declared.some((one) => one.length === 1 || one.at(-1) === name)) return true;
+    const isNamed = path.slice(0, -1).some((parent) => namedValues.includes(parent));
+    return secrecyOf(isNamed ? { kind: "option", name, value } : { kind: "text", value }) !== "none";
+  };
+  const isMarked = (path: Path): boolean =>
+    declared.some((start) => start.every((key, index) => key === path[index])) ||
+    markedByClasses.includes(path.join(".")) ||
+    (type.traits.fences === true && path[0] === "options" && isSecretName(path[1] ?? ""));
+  const find = (value: unknown, path: Path): Path[] => {
+    if (value === undefined || value === null || value === unknownValue || isMarked(path)) return [];
+    if (typeof value !== "object") return isSecret(path, String(value as string | number | boolean)) ? [path] : [];
+    const found = Object.entries(value).flatMap(([key, item]) => find(item, [...path, key]));
+    return Array.isArray(value) && found.length > 0 ? [path] : found;
+  };
+  // With the digest of a short table, a password in it could be guessed.
+  const digests = Object.entries(isProperties(properties.maps) ? properties.maps : {})
+    .flatMap(([name, map]) => (isProperties(map) && map.sha256 !== undefined ? [["maps", name, "sha256"]] : []))
+    .filter((path) => !isMarked(path));
+  return [...type.inputNames, "before"]
+    .filter((name) => !publicInputs.includes(name))
+    .flatMap((name) => find(properties[name], [name]))
+    .concat(digests);
+}

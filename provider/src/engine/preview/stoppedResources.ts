@@ -1,0 +1,99 @@
+/** Finds the declared resources that would not run after a dry run, or after a further loss of nodes. */
+import type { Operation, OperationResult, DryRunResult } from "./operation";
+import { belongsToOtherCluster } from "./otherClusters";
+import { simulateNodeLosses } from "./survival";
+import type { ShadowCluster } from "./shadow/cluster";
+import { collectEvidence } from "../../inspect/diagnosis/collectEvidence";
+import { parseCib, type Cib } from "../../pacemaker/model/cib";
+import { diagnoseNotStarted } from "../../inspect/diagnosis/explain";
+import { formatDiagnostic } from "../../inspect/diagnosis/diagnostic";
+import { attributeDampeningMs } from "../waits/dampening";
+import { splitStatusSection } from "../../pacemaker/model/resourceHistory";
+
+/** The result of simulating the loss of some nodes. */
+export interface SurvivalResult {
+  readonly lost: readonly string[];
+  /** Why the remaining nodes have no quorum. Undefined if they have quorum. */
+  readonly noQuorum?: string;
+  /** By id of each declared resource that stops running because of the loss: the reasons, one sentence per entry. */
+  readonly stopped: ReadonlyMap<string, readonly string[]>;
+}
+
+/** Returns the highest `survives` input among the resources of this cluster, or 0 if no resource has that input. */
+export function maxDeclaredNodeLosses(operations: readonly Operation[]): number {
+  const declared = operations
+    .filter((operation) => operation.verb !== "delete" && !belongsToOtherCluster(operation))
+    // The value may still be unknown.
+    .flatMap(({ inputs: { survives } }) => (typeof survives === "number" ? [survives] : []));
+  return Math.max(0, ...declared);
+}
+
+/**
+ * Simulates node losses on the final state of a dry run, and returns the declared resources that each loss would stop.
+ *
+ * @param maxLostNodes how many nodes may be lost at the same time
+ */
+export async function simulateSurvival(
+  { shadow, results, stopped: alreadyStopped }: DryRunResult,
+  maxLostNodes: number,
+): Promise<SurvivalResult[]> {
+  const survivals: SurvivalResult[] = [];
+  for await (const { nodes, noQuorum, shadow: degraded } of simulateNodeLosses(shadow, maxLostNodes)) {
+    const stopped = await explainStoppedResources(degraded, results, nodes);
+    survivals.push({
+      lost: nodes,
+      ...(noQuorum === undefined ? {} : { noQuorum }),
+      stopped: new Map([...stopped].filter(([id]) => !alreadyStopped.has(id))),
+    });
+  }
+  return survivals;
+}
+
+/**
+ * Returns, by id, why each declared resource does not run in the shadow cluster. The wording is the same as in a failed
+ * update.
+ *
+ * @param lost the nodes that are lost. A resource that is active only on these counts as stopped.
+ */
+export async function explainStoppedResources(
+  { session, now }: ShadowCluster,
+  results: readonly OperationResult[],
+  lost: readonly string[] = [],
+): Promise<Map<string, readonly string[]>> {
+  const { status, text } = now();
+  const ids = results
+    .filter(
+      ({ operation, outcome }) =>
+        operation.verb !== "delete" &&
+        outcome !== "refused" &&
+        outcome !== "not reached" &&
+        !belongsToOtherCluster(operation),
+    )
+    .map(({ operation }) => String(operation.inputs.resourceId))
+    .filter((id) => {
+      const resource = status.resources.get(id);
+      const runs = resource?.active === true && resource.nodes.some((node) => !lost.includes(node));
+      return resource !== undefined && !runs;
+    });
+  if (ids.length === 0) return new Map();
+  const evidence = await collectEvidence(session);
+  const cib = parseCib(text);
+  const isReported = (id: string): boolean => !waitsForPing(cib, text, id);
+  return new Map(
+    ids.filter(isReported).map((id) => [id, diagnoseNotStarted(status, cib, [id], evidence).map(formatDiagnostic)]),
+  );
+}
+
+/**
+ * Whether a location rule of the resource waits for a ping attribute that is not set yet. A simulated ping resource
+ * starts but sets no attribute, whereas a real update waits for the attribute.
+ */
+function waitsForPing(cib: Cib, text: string, id: string): boolean {
+  return (
+    attributeDampeningMs(cib, [id]) > 0 &&
+    [...cib.primitives.values()].some(
+      ({ agent, options }) =>
+        agent === "ocf:pacemaker:ping" && !splitStatusSection(text)[1].includes(` name="${options.name ?? "pingd"}"`),
+    )
+  );
+}

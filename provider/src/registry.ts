@@ -1,0 +1,50 @@
+/** The table of all resource types. */
+import type { ResourceType } from "./engine/lifecycle/resourceType";
+import { floatingIp } from "./resources/floatingIp/handlers";
+import { primitive } from "./resources/primitive/handlers";
+import { systemdResource } from "./resources/systemd/handlers";
+import { resourceGroup } from "./resources/group/handlers";
+import { postfixConfiguration } from "./mail/configuration/handlers";
+import { clusterProperties } from "./resources/settings/clusterPropertiesHandlers";
+import { operationDefaults, resourceDefaults } from "./resources/settings/defaultsHandlers";
+import { nodeAttributes } from "./resources/settings/nodeAttributesHandlers";
+import { cluster } from "./machines/cluster/handlers";
+import { clone } from "./resources/clone/handlers";
+import { replicatedDisk } from "./machines/replicatedDisk/handlers";
+import { locationConstraint } from "./resources/constraints/locationHandlers";
+import { colocationConstraint } from "./resources/constraints/colocationHandlers";
+import { orderConstraint } from "./resources/constraints/orderHandlers";
+import { ticketConstraint } from "./resources/constraints/ticketHandlers";
+import { stonithDevice } from "./machines/fencing/deviceHandlers";
+import { stonithLevel } from "./machines/fencing/levelHandlers";
+import { aclRole } from "./resources/settings/aclRoleHandlers";
+import { alert } from "./resources/settings/alertHandlers";
+import { tag } from "./resources/settings/tagHandlers";
+import { synchronizedFiles } from "./resources/files/handlers";
+
+export const resourceTypes: ReadonlyMap<string, ResourceType> = new Map(
+  [
+    aclRole,
+    alert,
+    clone,
+    cluster,
+    clusterProperties,
+    colocationConstraint,
+    floatingIp,
+    locationConstraint,
+    nodeAttributes,
+    operationDefaults,
+    orderConstraint,
+    postfixConfiguration,
+    primitive,
+    replicatedDisk,
+    resourceDefaults,
+    resourceGroup,
+    stonithDevice,
+    stonithLevel,
+    synchronizedFiles,
+    systemdResource,
+    tag,
+    ticketConstraint,
+  ].map((type) => [type.name, type]),
+);
