@@ -18,12 +18,10 @@ const exempt = [
   "lab/recipe/customize.sh",
   "lab/recipe/essential.sh",
   "provider/src/engine/files/node.py",
-  "provider/src/inspect/lint/collect/batch.py",
   "provider/src/inspect/preflight/echo.py",
   "provider/src/engine/preview/shadow/transition.py",
   "provider/src/pacemaker/transaction/runner.py",
   "provider/src/mail/configuration/model/check.sh",
-  "provider/src/mail/intake/model/dialogue.py",
   "provider/src/ssh/session.py",
 ];
 

@@ -8,14 +8,14 @@ import { userInfo } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { commitFiles, finishFiles, inspectFiles, stageFiles } from "../../provider/src/engine/files/script";
-import { buildInspectionScript } from "../../provider/src/inspect/lint/collect/probe";
+import { inspectionProgram } from "../../provider/src/inspect/lint/collect/probe";
 import { findAddressesInUse } from "../../provider/src/inspect/preflight/addresses";
 import { buildSchedulerScript } from "../../provider/src/engine/preview/shadow/scheduler";
 import { buildStagingScript } from "../../provider/src/pacemaker/transaction/stage";
 import { parseStagingOutput } from "../../provider/src/pacemaker/transaction/stagingOutput";
 import { postfixCheckScript } from "../../provider/src/mail/configuration/model/check";
-import { dialogueRequest, smtpDialogueScript } from "../../provider/src/mail/intake/model/dialogue";
-import { postfixSetupScript } from "../../provider/src/mail/comparison/model/sync";
+import { dialogueProgram } from "../../provider/src/mail/intake/model/dialogue";
+import { setupProgram } from "../../provider/src/mail/comparison/model/sync";
 import { pythonCommand } from "../../provider/src/common/python";
 import { createPool } from "../../provider/src/ssh/pool";
 import { ensurePython36 } from "../../harness/tools/python36";
@@ -25,6 +25,7 @@ import { connectionTo } from "../ssh/support";
 import { FakeCluster } from "../pacemaker/transaction/fakeCluster";
 import { needsPython36, rhel8Node } from "./node";
 import { sessionFor } from "../support/deployment";
+import { sourceOf } from "../../provider/src/node/program";
 
 const sources = join(__dirname, "../../provider/src");
 const boundary = "boundary-of-the-test";
@@ -223,8 +224,8 @@ test("the SMTP dialogue script returns the greeting and the EHLO reply", needsPy
   t.after(() => server.close());
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
-  const { stdout } = await exec(pythonCommand("-", dialogueRequest("127.0.0.1", { port })), {
-    stdin: smtpDialogueScript(),
+  const { stdout } = await exec(pythonCommand("-"), {
+    stdin: sourceOf(dialogueProgram, { address: "127.0.0.1", expected: { port } }),
   });
   const { greeting, ehlo, error } = JSON.parse(stdout);
   assert.deepEqual([greeting, ehlo, error], [["220 grüße"], ["250 ok"], undefined]);
@@ -248,7 +249,7 @@ esac`,
 
   test("the setup has the hash of a map whose name is not ASCII", needsPython36, async (t) => {
     const { exec, map } = await withPostfix(t);
-    const { stdout, stderr } = await exec(pythonCommand("-"), { stdin: postfixSetupScript("-") });
+    const { stdout, stderr } = await exec(pythonCommand("-"), { stdin: sourceOf(setupProgram, { instance: "-" }) });
     assert.equal(stderr, "");
     const { version, files } = JSON.parse(stdout);
     assert.equal(version, "3.5.8");
@@ -260,7 +261,7 @@ esac`,
     stub("pacemakerd", "echo Pacemaker 2.1.7");
     stub("ip", "echo []");
     const subjects = { units: [], addresses: [], stoppedAddresses: [], agents: new Map(), postfix: ["-"] };
-    const { stdout } = await exec(pythonCommand("-"), { stdin: buildInspectionScript(subjects) });
+    const { stdout } = await exec(pythonCommand("-"), { stdin: sourceOf(inspectionProgram, { targets: subjects }) });
     const answers = JSON.parse(stdout);
     assert.equal(answers.pacemaker.stdout, "Pacemaker 2.1.7\n");
     assert.equal(answers["setup -"].stderr, "");

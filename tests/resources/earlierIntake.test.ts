@@ -8,6 +8,7 @@ import { intakeProgram, type Intake, type IntakeDefect } from "../../provider/sr
 import { resourceTypes } from "../../provider/src/registry";
 import { startRun, currentRun } from "../support/deployment";
 import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
+import { sourceOf } from "../../provider/src/node/program";
 
 const stderr = captureStderr();
 
@@ -24,7 +25,7 @@ const table: IntakeDefect = { ...milter, part: "table", name: "hash:/t", problem
 const refusing = (...defects: IntakeDefect[]): Intake => ({ outcome: "refusing", port: 25, defects });
 
 const intakePrograms = ["192.0.2.25", "192.0.2.26"].map((address) =>
-  intakeProgram({ address, instance: "-", port: 25, role: "running", mounts: [] }),
+  sourceOf(intakeProgram, { address, instance: "-", port: 25, role: "running", mounts: [] }),
 );
 
 const checkXml = (level: number): string =>

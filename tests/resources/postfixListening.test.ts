@@ -2,10 +2,11 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { isSetupProgram, postfixSetup } from "../../harness/generated/postfixSetup";
+import { postfixSetup } from "../../harness/generated/postfixSetup";
 import { resourceGroup } from "../support/provider";
 import { captureStderr } from "./captureStderr";
 import { declareResource } from "./declare";
+import { requestTo } from "../../harness/nodeRequest";
 
 const stderr = captureStderr();
 
@@ -23,10 +24,10 @@ async function refusal({ nodes, main = { inet_interfaces: "localhost" }, declare
   const connection = { ...login, sudo: false };
   for (const node of cluster.nodes)
     node.answer = (_, { stdin = "" }) => {
-      if (!isSetupProgram(stdin)) return undefined;
-      const [request] = JSON.parse(/^sys\.argv\[1:\] = (.*)$/m.exec(stdin)![1]!) as [string];
+      const request = requestTo<{ main: object }>("postfix.setup", stdin);
+      if (!request) return undefined;
       const setup = postfixSetup({
-        main: { ...(nodes?.includes(node.name) !== false && main), ...JSON.parse(request).main },
+        main: { ...(nodes?.includes(node.name) !== false && main), ...request.main },
         master: { "smtp/inet": "smtp inet n - n - - smtpd" },
       });
       return { code: 0, stdout: JSON.stringify(setup), stderr: "" };

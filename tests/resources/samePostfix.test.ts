@@ -2,7 +2,7 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { isSetupProgram, postfixSetup } from "../../harness/generated/postfixSetup";
+import { postfixSetup } from "../../harness/generated/postfixSetup";
 import { unknownValue } from "../../provider/src/engine/lifecycle/schema";
 import { assertSamePostfix } from "../../provider/src/mail/service/setup";
 import { sessionFor, startRun } from "../support/deployment";
@@ -10,6 +10,7 @@ import { postfixConfiguration, systemdResource } from "../support/provider";
 import { failed } from "../pacemaker/transaction/fakeCluster";
 import { captureStderr } from "./captureStderr";
 import { declareResource } from "./declare";
+import { requestTo } from "../../harness/nodeRequest";
 
 const stderr = captureStderr();
 
@@ -22,14 +23,13 @@ function withRelay(unreadable?: string, omissions: Record<string, string> = {}) 
     node.units.set("postfix", {}).set("demo", {});
     node.answer = (argv, { stdin = "" }) => {
       if (argv.includes("the folder of Postfix")) return { code: 0, stdout: "/etc/postfix\n", stderr: "" };
-      if (!isSetupProgram(stdin))
-        return argv[1] === "-c" && argv[3] === "python3" ? failed(1, "no Postfix") : undefined;
+      const request = requestTo<{ main: object }>("postfix.setup", stdin);
+      if (!request) return argv[1] === "-c" && argv[3] === "python3" ? failed(1, "no Postfix") : undefined;
       reads.push(node.name);
       if (node.name === unreadable) return failed(1, "postconf: fatal: bad main.cf");
-      const [request] = JSON.parse(/^sys\.argv\[1:\] = (.*)$/m.exec(stdin)![1]!) as [string];
       const main = {
         ...(node.name === "node-02" && { relayhost: "[relay.example.org]" }),
-        ...JSON.parse(request).main,
+        ...request.main,
       };
       return { code: 0, stdout: JSON.stringify({ ...postfixSetup({ main }), omissions }), stderr: "" };
     };

@@ -36,7 +36,13 @@ class Importer:
         return self.files[path].encode()
 
 
-def run(entry: str, files: Dict[str, str]) -> None:
+def run(entry: str, files: Dict[str, str], request: Optional[str] = None) -> None:
+    """With a request, its fields are the arguments of the function, whose result is printed as JSON."""
     sys.meta_path.insert(0, Importer(files))
-    if __name__ == "__main__":
+    if request is not None:
+        import json
+
+        module, _, function = entry.partition(":")
+        print(json.dumps(getattr(importlib.import_module(module), function or "main")(**json.loads(request))))
+    elif __name__ == "__main__":
         importlib.import_module(entry).main()

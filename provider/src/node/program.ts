@@ -1,4 +1,4 @@
-/** Packs modules of the Python package into the text of one program. */
+/** Declares the programs that run on the nodes, and packs modules of the Python package into the text of one. */
 import { existsSync } from "node:fs";
 import { join, posix } from "node:path";
 import { readNodeScript } from "../common/nodeScripts";
@@ -29,15 +29,46 @@ export function referencesOf(path: string, source: string): string[] {
   ];
 }
 
+/** A function of the Python package that takes a request and returns a reply, both as JSON. */
+export interface NodeProgram<Request, Reply> {
+  /** What the program is called in an error. */
+  readonly name: string;
+  /** A module with a function `main`, such as "intake.monitoring", or "MODULE:FUNCTION". */
+  readonly entry: string;
+  /** Returns the function's arguments by name. Default: the fields of the request. */
+  readonly argumentsOf?: (request: Request, scale: TimeoutScale) => object;
+  /** Whether it must run as root. */
+  readonly needsRoot?: boolean;
+  /** Whether it changes the node, so that the outcome is unknown if the connection is lost. */
+  readonly changes?: boolean;
+  readonly timeoutSeconds: number | ((request: Request) => number);
+  /** The names of the fields in its reply that may be shown to the user. */
+  readonly shownFields?: readonly string[];
+  /** Never set. It carries the type of the reply. */
+  readonly reply?: Reply;
+}
+
 /**
- * Returns the program that calls `main` of a module, such as "intake.monitoring".
+ * Returns the text that Python runs to answer a request. The request is part of it, so that it is in no command line:
+ * it may have secrets, and a sudoers rule can name only a fixed one.
+ */
+export function sourceOf<Request extends object>(
+  { entry, argumentsOf = (fields) => fields }: NodeProgram<Request, unknown>,
+  request: Request,
+  scale: TimeoutScale = {},
+): string {
+  return programOf(entry, scale, JSON.stringify(argumentsOf(request, scale)));
+}
+
+/**
+ * Returns the text that calls `main` of a module, which reads the command line unless there is a request.
  *
  * @param scale Undefined for a program that is installed on a node, where no connection sets the time limits.
- * @param args Arguments to write into the program, for the sake of sudoers.
  */
-export function programOf(entry: string, scale?: TimeoutScale, args?: readonly string[]): string {
+export function programOf(entry: string, scale?: TimeoutScale, request?: string): string {
   const files: Record<string, string> = {};
-  const paths = new Set([`${packageName}/__init__.py`, `${packageName}/${entry.replaceAll(".", "/")}.py`]);
+  const module = entry.replace(/:.*/, "").replaceAll(".", "/");
+  const paths = new Set([`${packageName}/__init__.py`, `${packageName}/${module}.py`]);
   for (const path of paths) {
     // Skip the imported names that are functions.
     if (!existsSync(join(__dirname, path))) continue;
@@ -47,9 +78,7 @@ export function programOf(entry: string, scale?: TimeoutScale, args?: readonly s
       files[path] += `FACTOR = ${scale.timeoutFactor ?? 1}\nADVICE = ${JSON.stringify(timeoutAdvice)}\n`;
   }
   // JSON that has only strings is a Python literal too.
-  return [
-    readNodeScript(__dirname, "loader.py"),
-    ...(args ? [`sys.argv[1:] = ${JSON.stringify(args)}`] : []),
-    `run("${packageName}.${entry}", ${JSON.stringify(files, undefined, 1)})\n`,
-  ].join("\n");
+  const literals = [`${packageName}.${entry}`, files, ...(request === undefined ? [] : [request])];
+  const call = `run(${literals.map((one) => JSON.stringify(one, undefined, 1)).join(", ")})`;
+  return `${readNodeScript(__dirname, "loader.py")}\n${call}\n`;
 }

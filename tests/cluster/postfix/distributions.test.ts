@@ -6,13 +6,14 @@ import { labObstacles, obstaclesMessage } from "../../../lab";
 import { pythonCommand } from "../../../provider/src/common/python";
 import { postfixCheckScript } from "../../../provider/src/mail/configuration/model/check";
 import { findSetupDifferences } from "../../../provider/src/mail/comparison/model/setupDifferences";
-import { postfixSetupScript, type PostfixSetup } from "../../../provider/src/mail/comparison/model/sync";
+import { setupProgram, type PostfixSetup } from "../../../provider/src/mail/comparison/model/sync";
+import { sourceOf } from "../../../provider/src/node/program";
 
 const obstacles = labObstacles();
 const needsRoot = { skip: obstacles.length > 0 && obstaclesMessage(obstacles) };
 
 async function setupOf({ exec }: Installation): Promise<PostfixSetup> {
-  const { stdout, stderr } = await exec(pythonCommand("-"), postfixSetupScript("-"));
+  const { stdout, stderr } = await exec(pythonCommand("-"), sourceOf(setupProgram, { instance: "-" }));
   assert.equal(stderr, "");
   return JSON.parse(stdout) as PostfixSetup;
 }

@@ -10,8 +10,8 @@ import { serverOverSsh } from "../../../provider/src/cli/adopt/postfix/server";
 import { pythonCommand } from "../../../provider/src/common/python";
 import { drainProgressScript } from "../../../provider/src/mail/queues/model/drain";
 import { compareTablesCommand } from "../../../provider/src/mail/configuration/model/maps";
-import { postfixSetupScript, type PostfixSetup } from "../../../provider/src/mail/comparison/model/sync";
-import { shellLibrary } from "../../../provider/src/node/program";
+import { setupProgram, type PostfixSetup } from "../../../provider/src/mail/comparison/model/sync";
+import { shellLibrary, sourceOf } from "../../../provider/src/node/program";
 
 const obstacles = labObstacles();
 const needsRoot = { skip: obstacles.length > 0 && obstaclesMessage(obstacles) };
@@ -62,7 +62,7 @@ test("the files of a list's owner", needsRoot, async (t) => {
   });
 
   await t.test("the comparison has digests only of what the owner could read", async () => {
-    const { stdout, stderr } = await exec(pythonCommand("-"), postfixSetupScript("-"));
+    const { stdout, stderr } = await exec(pythonCommand("-"), sourceOf(setupProgram, { instance: "-" }));
     assert.equal(stderr, "");
     const { files, omissions = {} } = JSON.parse(stdout) as PostfixSetup;
     const expected = {

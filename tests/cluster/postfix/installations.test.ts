@@ -8,10 +8,11 @@ import { labObstacles, obstaclesMessage } from "../../../lab";
 import { writeRevisionCommand } from "../../../provider/src/pacemaker/nodes/fileRevisions";
 import { pythonCommand } from "../../../provider/src/common/python";
 import { findSetupDifferences } from "../../../provider/src/mail/comparison/model/setupDifferences";
-import { postfixSetupScript, type PostfixSetup } from "../../../provider/src/mail/comparison/model/sync";
+import { setupProgram, type PostfixSetup } from "../../../provider/src/mail/comparison/model/sync";
 import { assertSamePostfix } from "../../../provider/src/mail/service/setup";
 import { declareResource } from "../../resources/declare";
 import { sessionFor } from "../../support/deployment";
+import { sourceOf } from "../../../provider/src/node/program";
 
 const obstacles = labObstacles();
 const needsRoot = { skip: obstacles.length > 0 && obstaclesMessage(obstacles) };
@@ -19,7 +20,7 @@ const needsRoot = { skip: obstacles.length > 0 && obstaclesMessage(obstacles) };
 /** Returns what differs between the machines. */
 async function differences(machines: readonly Installation[], login: readonly string[] = []): Promise<string[]> {
   const setups = machines.map(async ({ exec }, index) => {
-    const { stdout, stderr } = await exec([...login, ...pythonCommand("-")], postfixSetupScript("-"));
+    const { stdout, stderr } = await exec([...login, ...pythonCommand("-")], sourceOf(setupProgram, { instance: "-" }));
     assert.equal(stderr, "");
     assert.doesNotMatch(stdout, /canary/, "the content of a file has left the node");
     return [`node-0${index + 1}`, JSON.parse(stdout) as PostfixSetup] as const;

@@ -7,8 +7,9 @@ import { pythonCommand } from "../../../provider/src/common/python";
 import type { FilesNode } from "../../../provider/src/engine/files/inspect";
 import type { TrialFinding } from "../../../provider/src/engine/files/trial";
 import { findSetupDifferences } from "../../../provider/src/mail/comparison/model/setupDifferences";
-import { postfixSetupScript, type PostfixSetup } from "../../../provider/src/mail/comparison/model/sync";
+import { setupProgram, type PostfixSetup } from "../../../provider/src/mail/comparison/model/sync";
 import { postfixTrial } from "../../../provider/src/mail/configuration/trial";
+import { sourceOf } from "../../../provider/src/node/program";
 
 const obstacles = labObstacles();
 const needsRoot = { skip: obstacles.length > 0 && obstaclesMessage(obstacles) };
@@ -60,7 +61,7 @@ test("aliases that are not built yet are compared by their source", needsRoot, a
   const [started, fresh] = await Promise.all([newMachine(t, "node-01"), newMachine(t, "node-02")]);
   const aliasesDiffer = async (): Promise<boolean> => {
     const setups = [started, fresh].map(async ({ exec }, index) => {
-      const { stdout } = await exec(pythonCommand("-"), postfixSetupScript("-"));
+      const { stdout } = await exec(pythonCommand("-"), sourceOf(setupProgram, { instance: "-" }));
       return [`node-0${index + 1}`, JSON.parse(stdout) as PostfixSetup] as const;
     });
     return findSetupDifferences(new Map(await Promise.all(setups))).some(({ subject }) => subject === "/etc/aliases");

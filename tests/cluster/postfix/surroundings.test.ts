@@ -9,11 +9,12 @@ import { serverOverSsh } from "../../../provider/src/cli/adopt/postfix/server";
 import { pythonCommand } from "../../../provider/src/common/python";
 import { findSetupDifferences } from "../../../provider/src/mail/comparison/model/setupDifferences";
 import {
-  postfixSetupScript,
+  setupProgram,
   type PlannedSettings,
   type PostfixSetup,
 } from "../../../provider/src/mail/comparison/model/sync";
 import type { Host } from "../../../provider/src/ssh/exec";
+import { sourceOf } from "../../../provider/src/node/program";
 
 const obstacles = labObstacles();
 const needsRoot = { skip: obstacles.length > 0 && obstaclesMessage(obstacles) };
@@ -30,7 +31,7 @@ async function twoMachines(t: TestContext) {
     differences: async (declared: Partial<PlannedSettings> = {}): Promise<string[]> => {
       const planned = { main: {}, master: {}, files: {}, ...declared };
       const setups = machines.map(async ({ exec }, index) => {
-        const { stdout, stderr } = await exec(pythonCommand("-"), postfixSetupScript("-", { planned }));
+        const { stdout, stderr } = await exec(pythonCommand("-"), sourceOf(setupProgram, { instance: "-", planned }));
         assert.equal(stderr, "");
         assert.doesNotMatch(stdout, /canary/, "the content of a table has left the node");
         return [`node-0${index + 1}`, JSON.parse(stdout) as PostfixSetup] as const;

@@ -23,7 +23,7 @@ import { Traffic } from "../../../harness/intake/traffic";
 import { bringUp, hotUnits, oneSuite } from "../../../harness/cluster";
 import { installPackage } from "../../../harness/cluster/packages";
 import { hangPostfix, sh, tls } from "../../../harness/postfix/stack";
-import { programOf } from "../../../provider/src/node/program";
+import { programOf, sourceOf } from "../../../provider/src/node/program";
 
 const suite = oneSuite("trixie");
 const dead = "inet:127.0.0.1:1";
@@ -77,7 +77,7 @@ describe(`the intake test and real clients (${suite})`, () => {
   /** The outcome, and each defect. One that keeps no mail out is in parentheses. */
   async function verdict(request: Partial<IntakeRequest> = {}, timeoutFactor = 0.5): Promise<string> {
     const own = { address: lab.nodes[0]!.address, instance: "-", port: 25, role: "running", mounts: [] } as const;
-    const stdin = intakeProgram({ ...own, ...request }, { timeoutFactor });
+    const stdin = sourceOf(intakeProgram, { ...own, ...request }, { timeoutFactor });
     const { stdout, stderr } = await execOnNode(lab, "node-01", ["python3", "-I", "-"], { stdin });
     assert.equal(stderr, "");
     const { outcome, defects = [] } = JSON.parse(stdout) as Intake;

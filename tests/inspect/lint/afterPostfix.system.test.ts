@@ -5,6 +5,7 @@ import test from "node:test";
 import { findLateServers } from "../../../provider/src/mail/lint/afterPostfix";
 import { parseListeners } from "../../../provider/src/mail/lint/listeners";
 import { serverUsesProgram, type ServerUse } from "../../../provider/src/mail/lint/uses";
+import { sourceOf } from "../../../provider/src/node/program";
 
 type Values = Record<string, string>;
 
@@ -88,7 +89,7 @@ const cases: Record<string, Case> = {
 };
 
 function usesOf(main: Values, master: Values): ServerUse[] {
-  const input = serverUsesProgram({ main, master });
+  const input = sourceOf(serverUsesProgram, { main, master });
   return JSON.parse(execFileSync("python3", ["-I", "-"], { input, encoding: "utf8" })) as ServerUse[];
 }
 

@@ -9,11 +9,11 @@ import { TLSSocket } from "node:tls";
 import { runLocalSmtpDialogue } from "../../../provider/src/mail/intake/dialogue";
 import {
   findDialogueProblems,
-  dialogueRequest,
-  smtpDialogueScript,
+  dialogueProgram,
   type Dialogue,
   type SmtpExpectations,
 } from "../../../provider/src/mail/intake/model/dialogue";
+import { sourceOf } from "../../../provider/src/node/program";
 
 /** A certificate for mail.example.org, made for these tests. */
 const [key, cert] = ["key", "cert"].map((what) =>
@@ -82,8 +82,8 @@ async function service(t: test.TestContext, behavior: ServerBehavior): Promise<n
 }
 
 async function runDialogueByPython(address: string, expected: SmtpExpectations): Promise<Dialogue> {
-  const child = spawn("python3", ["-", dialogueRequest(address, expected)]);
-  child.stdin.end(smtpDialogueScript());
+  const child = spawn("python3", ["-"]);
+  child.stdin.end(sourceOf(dialogueProgram, { address, expected }));
   let output = "";
   for await (const data of child.stdout) output += data;
   return JSON.parse(output) as Dialogue;

@@ -6,10 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { askProgram, type AgentAnswer } from "../../../provider/src/inspect/fencing/agents";
+import { sourceOf } from "../../../provider/src/node/program";
 
 function ask(path: string, input: string, seconds = 60, env = process.env) {
   const printed = execFileSync("python3", ["-I", "-"], {
-    input: askProgram(path, input, seconds),
+    input: sourceOf(askProgram, { path, options: input, seconds }),
     encoding: "utf8",
     env,
   });

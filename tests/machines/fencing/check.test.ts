@@ -8,6 +8,7 @@ import { test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { sessionFor } from "../../support/deployment";
 import { clusterProperties, stonithDevice, stonithLevel } from "../../support/provider";
+import { requestTo } from "../../../harness/nodeRequest";
 
 captureStderr();
 
@@ -29,9 +30,9 @@ function clusterWith(agent: string) {
   for (const node of cluster.nodes)
     node.answer = (argv, { stdin }) => {
       if (argv.includes("--show-metadata")) return { code: 0, stdout: metadata, stderr: "" };
-      const request = /^main\((".*action=status.*")\)$/m.exec(String(stdin))?.[1];
-      if (request === undefined) return undefined;
-      runs.push((JSON.parse(JSON.parse(request) as string) as { input: string }).input);
+      const request = requestTo<{ options: string }>("pacemaker.fence_agent", stdin);
+      if (!request?.options.includes("action=status")) return undefined;
+      runs.push(request.options);
       return { code: 0, stdout: JSON.stringify({ code: 0, output: "", isRoot: true }), stderr: "" };
     };
   return { cluster, connection, runs };

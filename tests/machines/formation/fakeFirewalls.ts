@@ -1,8 +1,9 @@
-/** Machines in memory that answer firewall.sh, ports.py, and the actions of node.sh and inspect.sh that these need. */
+/** Machines in memory that answer firewall.sh, reachability.py, and the actions of node.sh and inspect.sh that these need. */
 import { isIP } from "node:net";
 import { machineScript, toBase64, type Machine } from "../../../provider/src/machines/setup/scripts";
 import type { ExecResult, Host } from "../../../provider/src/ssh/exec";
 import { factsOf } from "./support";
+import { requestTo } from "../../../harness/nodeRequest";
 
 interface Probe {
   udp: [source: string, destination: string, port: number, isOutgoing: boolean][];
@@ -33,7 +34,7 @@ export class FakeMachine implements Machine {
   ) {
     const address = `10.0.0.${number}`;
     this.facts = factsOf(number);
-    this.host = { address, label: address, exec: (argv) => Promise.resolve(this.exec(argv)) };
+    this.host = { address, label: address, exec: (argv, options) => Promise.resolve(this.exec(argv, options?.stdin)) };
     network.set(address, this);
   }
 
@@ -45,19 +46,20 @@ export class FakeMachine implements Machine {
     return this.dropped.has(port) || (this.hasUfw && !this.allowed.has(port));
   }
 
-  private exec(argv: readonly string[]): ExecResult {
+  private exec(argv: readonly string[], stdin?: string): ExecResult {
     const [, , script, , action = "", ...args] = argv;
     const print = (lines: readonly string[]): ExecResult => ({ code: 0, stdout: lines.join("\n"), stderr: "" });
     if (script === machineScript("firewall.sh")) return print(this.firewall(action, args));
     if (script === machineScript("safeguards.sh")) return print([]);
     if (script === machineScript("inspect.sh")) return print(this.conf ? [`conf ${toBase64(this.conf)}`] : []);
     if (script === machineScript("node.sh") && action === "resolve") return print(this.names[args[0]!] ?? []);
-    if (argv.includes(machineScript("ports.py"))) return print([this.probe(JSON.parse(argv.at(-1)!) as Probe)]);
+    const probe = requestTo<Probe>("network.reachability", stdin);
+    if (probe) return print([this.probe(probe)]);
     if (script?.startsWith("command -v")) return { ...print([]), code: this.hasPython ? 0 : 1 };
     throw new Error(`The machine does not know the command ${argv.join(" ")}`);
   }
 
-  /** As in ports.py, a path with a name that does not resolve counts as blocked. */
+  /** As in reachability.py, a path with a name that does not resolve counts as blocked. */
   private probe(probe: Probe): string {
     this.probes.push(probe);
     const isBlocked = (address: string, port: string): boolean =>

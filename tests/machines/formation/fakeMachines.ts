@@ -8,6 +8,7 @@ import type { ClusterSpec } from "../../../provider/src/machines/formation/plan/
 import { sessionFor, startRun } from "../../support/deployment";
 import { quorumtoolOn } from "../../support/quorumtool";
 import { confOf } from "./support";
+import { requestTo } from "../../../harness/nodeRequest";
 
 export const urn = "urn:pulumi:test::mail::pacemaker:index:Cluster::mail";
 
@@ -183,8 +184,9 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
         machine.portRules = rules && Buffer.from(rules, "base64").toString();
         return printed("");
       }
-      if (argv.includes(machineScript("renewTokens.py"))) {
-        machine.renewals.push(JSON.parse(String(options?.stdin)) as FakeMachine["renewals"][number]);
+      const renewal = requestTo<FakeMachine["renewals"][number]>("pacemaker.tokens", options?.stdin);
+      if (renewal) {
+        machine.renewals.push(renewal);
         return printed("");
       }
       if (program?.endsWith("crm_attribute")) {

@@ -8,13 +8,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { describe } from "node:test";
 import { readFailoverLogScript } from "../../../provider/src/cli/drill/fault";
-import { buildInspectionScript } from "../../../provider/src/inspect/lint/collect/probe";
+import { inspectionProgram } from "../../../provider/src/inspect/lint/collect/probe";
 import { readPostfixSettings } from "../../../provider/src/mail/service/instance";
 import { ownWords } from "../../../provider/src/pacemaker/model/files";
 import { postfixCheckScript } from "../../../provider/src/mail/configuration/model/check";
 import { countQueueCommand } from "../../../provider/src/mail/queues/model/queues";
-import { postfixSetupScript } from "../../../provider/src/mail/comparison/model/sync";
+import { setupProgram } from "../../../provider/src/mail/comparison/model/sync";
 import { postfixConfiguration } from "../../support/provider";
+import { sourceOf } from "../../../provider/src/node/program";
 
 const root = mkdtempSync(join(tmpdir(), "pacemaker-elsewhere-"));
 test.after(() => rmSync(root, { recursive: true, force: true }));
@@ -95,14 +96,14 @@ describe("when inet_interfaces names an address that is on another node", () => 
   });
 
   test("the setup script reports the mynetworks value from main.cf", () => {
-    const { stdout, stderr } = run(python, postfixSetupScript("-"));
+    const { stdout, stderr } = run(python, sourceOf(setupProgram, { instance: "-" }));
     assert.equal(stderr, "");
     assert.deepEqual(JSON.parse(stdout).main, { inet_interfaces: "192.0.2.25", mynetworks: "192.0.2.0/24" });
   });
 
   test("lint's inspection script reads the Postfix folder, setup and settings", () => {
     const asked = { units: [], addresses: [], stoppedAddresses: [], postfix: ["-"] };
-    const { stdout } = run(python, buildInspectionScript({ ...asked, agents: new Map() }));
+    const { stdout } = run(python, sourceOf(inspectionProgram, { targets: { ...asked, agents: new Map() } }));
     const answers = JSON.parse(stdout);
     for (const name of ["folder -", "setup -", "settings -"]) assert.equal(answers[name].code, 0, answers[name].stderr);
   });

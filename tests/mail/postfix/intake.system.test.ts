@@ -12,6 +12,7 @@ import { test, type TestContext } from "node:test";
 import { pythonCommand } from "../../../provider/src/common/python";
 import { intakeProgram, type IntakeDefect, type IntakeRequest } from "../../../provider/src/mail/intake/model/intake";
 import { needsPython36, rhel8Node } from "../../node/node";
+import { sourceOf } from "../../../provider/src/node/program";
 
 async function serve(t: TestContext, talk: (socket: Socket) => void, path?: string) {
   const server = createServer((socket) => talk(socket.on("error", () => undefined).resume()));
@@ -87,7 +88,7 @@ test("the intake test", needsPython36, async (t) => {
     const cases = Object.entries(outputs).map(([option, text]) => `${option}) echo '${text}' ;;`);
     node.stub("postconf", `for word; do case $word in ${cases.join(" ")} esac; done`);
     const defaults = { address: "127.0.0.1", instance: "-", role: "running", port: 25, mounts: [] } as const;
-    const stdin = intakeProgram({ ...defaults, ...request }, { timeoutFactor });
+    const stdin = sourceOf(intakeProgram, { ...defaults, ...request }, { timeoutFactor });
     const { stdout, stderr } = await node.exec(pythonCommand("-"), { stdin });
     assert.equal(stderr, "");
     return JSON.parse(stdout);

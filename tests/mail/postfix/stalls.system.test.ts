@@ -8,6 +8,7 @@ import { pythonCommand } from "../../../provider/src/common/python";
 import { deliveryProgram, type DeliveryReport } from "../../../provider/src/mail/intake/model/delivery";
 import { ensurePython36 } from "../../../harness/tools/python36";
 import { agentPath, needsPython36, rhel8Node } from "../../node/node";
+import { sourceOf } from "../../../provider/src/node/program";
 
 interface Deferred {
   readonly reason: string;
@@ -188,7 +189,9 @@ test("the report of a node", needsPython36, async (t) => {
     };
     const options = Object.entries(outputs).map(([option, text]) => `${option}) echo '${text}' ;;`);
     node.stub("postconf", `for word; do case $word in ${options.join(" ")} esac; done`);
-    const { stdout, stderr } = await node.exec(pythonCommand("-"), { stdin: deliveryProgram("smtp_service", "-", {}) });
+    const { stdout, stderr } = await node.exec(pythonCommand("-"), {
+      stdin: sourceOf(deliveryProgram, { service: "smtp_service", instance: "-" }),
+    });
     assert.equal(stderr, "");
     return JSON.parse(stdout) as DeliveryReport;
   }

@@ -4,8 +4,8 @@ import { crmNode, runClusterCommand, type NodeClient } from "../../pacemaker/nod
 import { withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
 import { scaleLimit } from "../../common/timeoutFactor";
-import { programOf } from "../../node/program";
-import { runNodeProgram } from "../../pacemaker/nodes/runProgram";
+import type { NodeProgram } from "../../node/program";
+import { tryCallNode } from "../../pacemaker/nodes/runProgram";
 import { isSameHost, onEachQueueNode } from "../../mail/queues/queues";
 import { eventTexts, type NodeLeg, type NodeTrace, type Query, type Trace, type UnknownNode } from "./model";
 
@@ -22,6 +22,18 @@ const closingSeconds = 60;
 
 /** How long to wait for the names of the cluster's nodes. The logs are also searched without them. */
 const namesTimeoutMs = 3000;
+
+const traceProgram: NodeProgram<{ instance: string; seconds: number; query: Query }, NodeTrace> = {
+  name: "the search of the logs",
+  entry: "trace.report",
+  argumentsOf: ({ instance, seconds, query: { messageId, queueIds, ...rest } }, scale) => ({
+    instance,
+    seconds: scaleLimit(scale, seconds),
+    query: { ...rest, message_id: messageId, queue_ids: queueIds },
+  }),
+  timeoutSeconds: ({ seconds }) => seconds + closingSeconds,
+  shownFields: [...eventTexts, "messageId", "source", "sources", "reason"],
+};
 
 export async function searchLogs(session: NodeClient, query: Query, options: SearchOptions): Promise<Trace> {
   const answers = new Map<string, NodeTrace>();
@@ -77,19 +89,12 @@ export async function searchLogs(session: NodeClient, query: Query, options: Sea
 async function searchNode(
   session: NodeClient,
   clusterNode: ClusterNode,
-  { messageId, queueIds, ...rest }: Query,
+  query: Query,
   { instance, seconds, busyNodes }: SearchOptions,
 ): Promise<NodeTrace> {
   const { node, host } = clusterNode;
-  const fields = JSON.stringify({ ...rest, message_id: messageId, queue_ids: queueIds });
-  const limit = scaleLimit(session.connection, seconds);
   busyNodes.add(node);
-  const result = await runNodeProgram<NodeTrace>(session, clusterNode, {
-    name: "the search of the logs",
-    source: programOf("trace.report", session.connection, [instance, String(limit), fields]),
-    timeoutSeconds: seconds + closingSeconds,
-    shownFields: [...eventTexts, "messageId", "source", "sources", "reason"],
-  });
+  const result = await tryCallNode(session, clusterNode, traceProgram, { instance, seconds, query });
   busyNodes.delete(node);
   if ("output" in result) return result.output;
   throw new PacemakerError("cluster", `the search failed on ${node} (${host.label}): ${result.error}`, host.address);

@@ -4,7 +4,6 @@ import { crmResource } from "../../pacemaker/cib/cleanUp";
 import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { queryNodes } from "../../pacemaker/nodes/onEach";
-import { readNodeScript } from "../../common/nodeScripts";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { parseDuration } from "../../pacemaker/model/duration";
 import {
@@ -15,7 +14,8 @@ import {
 } from "../../pacemaker/model/fenceAgent";
 import { agentNameOf, type FencingDevice } from "../../pacemaker/model/fencing";
 import type { ClusterStatus } from "../../pacemaker/model/status";
-import { runNodeProgram } from "../../pacemaker/nodes/runProgram";
+import { tryCallNode } from "../../pacemaker/nodes/runProgram";
+import type { NodeProgram } from "../../node/program";
 
 /** Longer than the 20 s that Pacemaker allows a monitor, and after which ipmitool gives up with a message of its own. */
 const defaultSeconds = 25;
@@ -50,9 +50,13 @@ export interface AgentAnswer {
   readonly isRoot: boolean;
 }
 
-export function askProgram(path: string, input: string, seconds: number): string {
-  return `${readNodeScript(__dirname, "ask.py")}\nmain(${JSON.stringify(JSON.stringify({ path, input, seconds }))})\n`;
-}
+export const askProgram: NodeProgram<{ path: string; options: string; seconds: number }, AgentAnswer> = {
+  name: "the fence agent",
+  entry: "pacemaker.fence_agent",
+  argumentsOf: (request, scale) => ({ ...request, seconds: scaleLimit(scale, request.seconds) }),
+  timeoutSeconds: ({ seconds }) => seconds + 10,
+  shownFields: ["output"],
+};
 
 /**
  * Asks for the power status of a node, or runs the monitor if there is no node.
@@ -73,12 +77,7 @@ export async function askAgent(
   // A line break could add an action. "lrm://" stands for a value that cibsecret keeps outside of the CIB.
   if (lines.some((line) => /[\r\n]|=lrm:\/\/$/.test(line))) return undefined;
   const seconds = (parseDuration(device.options[`pcmk_${action}_timeout`] ?? "") ?? 0) / 1000 || defaultSeconds;
-  const name = agentNameOf(device);
-  const result = await runNodeProgram<AgentAnswer>(session, from, {
-    name,
-    source: askProgram(`/usr/sbin/${name}`, `${lines.join("\n")}\n`, scaleLimit(session.connection, seconds)),
-    timeoutSeconds: seconds + 10,
-    shownFields: ["output"],
-  });
+  const request = { path: `/usr/sbin/${agentNameOf(device)}`, options: `${lines.join("\n")}\n`, seconds };
+  const result = await tryCallNode(session, from, askProgram, request);
   return "output" in result ? result.output : undefined;
 }

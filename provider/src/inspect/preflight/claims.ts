@@ -4,8 +4,18 @@ import type { ClusterReader } from "../../pacemaker/cib/cibReader";
 import type { Observation } from "../../pacemaker/cib/observation";
 import { floatingAddressesOf, isUnannounced, placeKey, type FloatingAddress } from "../../pacemaker/model/addresses";
 import { addressKey, isLinkLocal } from "../../pacemaker/model/network";
-import { programOf } from "../../node/program";
-import { runNodeProgram } from "../../pacemaker/nodes/runProgram";
+import type { NodeProgram } from "../../node/program";
+import { tryCallNode } from "../../pacemaker/nodes/runProgram";
+
+/** The reply has the Ethernet addresses of the machines that answer, by each address in `nics`. */
+const claimsProgram: NodeProgram<
+  { nics: Record<string, string>; floating: string[]; macs: string[] },
+  Record<string, string[]>
+> = {
+  name: "the search for the address",
+  entry: "network.claims",
+  timeoutSeconds: 30,
+};
 
 /**
  * Returns the Ethernet addresses of the other machines that answer for the address. The list is empty if the node could
@@ -35,12 +45,9 @@ export async function findClaimants(
       floating: floatingAddressesOf(cib).map(({ ip }) => addressKey(ip)),
       macs: [...networks.values()].flatMap(({ macs }) => macs),
     };
-    const claims = runNodeProgram<Record<string, string[]>>(session, clusterNode, {
-      name: "the search for the address",
-      source: programOf("network.claims", clusterNode.host, [JSON.stringify(request)]),
-      timeoutSeconds: 30,
-      shownFields: [],
-    }).then((result) => ("output" in result ? result.output : {}));
+    const claims = tryCallNode(session, clusterNode, claimsProgram, request).then((result) =>
+      "output" in result ? result.output : {},
+    );
     for (const one of asked) addressClaims.set(keyOf(one), claims);
   }
   return (await addressClaims.get(keyOf(address)))?.[addressKey(address.ip)] ?? [];

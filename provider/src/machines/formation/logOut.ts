@@ -1,8 +1,17 @@
 /** Ends the control that a removed node has over the cluster through pcsd. */
 import { randomUUID } from "node:crypto";
-import { allFinished, machineScript, outputOf } from "../setup/scripts";
-import { pythonCommand } from "../../common/python";
+import { allFinished, outputOf } from "../setup/scripts";
 import type { LiveCluster } from "./daemons";
+import type { NodeProgram } from "../../node/program";
+import { execProgram } from "../../pacemaker/nodes/runProgram";
+
+const tokensProgram: NodeProgram<{ node: string; tokens: Record<string, string>; removed: readonly string[] }, null> = {
+  name: "the renewal of the tokens",
+  entry: "pacemaker.tokens",
+  needsRoot: true,
+  changes: true,
+  timeoutSeconds: 30,
+};
 
 /**
  * All nodes share one token for each pcsd, and the removed machine may be out of reach. So each node that stays gets a new
@@ -16,11 +25,9 @@ export async function logOutRemovedNodes(
   removed: readonly string[],
 ): Promise<void> {
   const tokens = Object.fromEntries([...members.keys()].map((node) => [node, randomUUID()]));
-  const command = pythonCommand("-c", machineScript("renewTokens.py"), "/var/lib/pcsd");
   await allFinished(
     [...members].map(async ([node, { host }]) => {
-      const stdin = JSON.stringify({ node, tokens, removed });
-      outputOf(host, "renew the tokens of pcs", await host.exec(command, { rights: "root", stdin }));
+      outputOf(host, "renew the tokens of pcs", await execProgram(host, tokensProgram, { node, tokens, removed }));
     }),
   );
 }

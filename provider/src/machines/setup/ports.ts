@@ -1,14 +1,15 @@
 /** Checks that machines can reach one another on the ports of the cluster stack. */
 import { isIP } from "node:net";
 import { PacemakerError } from "../../common/errors";
-import { readNodeScript } from "../../common/nodeScripts";
-import { findPython, pythonCommand } from "../../common/python";
+import { findPython } from "../../common/python";
 import { timeoutAdvice } from "../../common/timeoutFactor";
 import { linkPort, qnetdPort } from "../../pacemaker/model/corosync/conf";
 import type { Port } from "../model/firewall";
 import { isLoopback } from "../formation/plan/checks";
 import { resolveNames, type NeededAddress, type Resolver } from "./names";
-import { outputOf, type Machine } from "./scripts";
+import { stepError, type Machine } from "./scripts";
+import type { NodeProgram } from "../../node/program";
+import { callNode } from "../../pacemaker/nodes/runProgram";
 
 export const pcsdPort = 2224;
 
@@ -156,20 +157,25 @@ async function hasPython({ machine }: Peer): Promise<boolean> {
   return code === 0;
 }
 
+/** network/reachability.py describes the request and the reply. */
+const portsProgram: NodeProgram<Record<"udp" | "tcp", unknown[]>, Record<"udp" | "tcp", number[]>> = {
+  name: "the check of the ports",
+  entry: "network.reachability",
+  needsRoot: true,
+  timeoutSeconds: 30,
+};
+
 /** Returns the blocked paths that this peer can see: incoming UDP and outgoing TCP. */
 async function probe(peer: Peer, paths: readonly NetworkPath[]): Promise<NetworkPath[]> {
   const udp = paths.filter(({ from, to, protocol }) => protocol === "UDP" && [from, to].includes(peer));
   const tcp = paths.filter(({ from, protocol }) => protocol === "TCP" && from === peer);
-  const request = JSON.stringify({
+  const request = {
     udp: udp.map(({ from, source, destination, port }) => [source, destination, port, from === peer]),
     tcp: tcp.map(({ destination, port }) => [destination, port]),
-    timeoutFactor: peer.machine.host.timeoutFactor,
-  });
+  };
   const { host } = peer.machine;
-  const result = await host.exec(pythonCommand("-c", readNodeScript(__dirname, "ports.py"), request), {
-    rights: "root",
-    reads: true,
-  });
-  const blocked = JSON.parse(outputOf(host, "check ports", result)) as Record<"udp" | "tcp", number[]>;
+  const blocked = await callNode({ host, node: peer.name }, portsProgram, request, (result) =>
+    stepError(host, "check ports", result),
+  );
   return [...blocked.udp.map((index) => udp[index]!), ...blocked.tcp.map((index) => tcp[index]!)];
 }

@@ -57,9 +57,13 @@ export function execScript(
 }
 
 /** Returns the output of a script, or throws if it has failed. */
-export function outputOf(host: Host, step: string, { code, stdout, stderr }: ExecResult): string {
-  if (code === 0) return stdout;
-  throw new PacemakerError(
+export function outputOf(host: Host, step: string, result: ExecResult): string {
+  if (result.code === 0) return result.stdout;
+  throw stepError(host, step, result);
+}
+
+export function stepError(host: Host, step: string, { code, stderr }: ExecResult): PacemakerError {
+  return new PacemakerError(
     "cluster",
     `${host.label}: the step "${step}" failed with exit code ${code}:\n${quoteOutput(host, stderr)}\n` +
       `Fix the cause and run this again.${code === exitTimeout ? ` ${timeoutAdvice}` : ""}`,

@@ -2,11 +2,8 @@
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { queryNodes } from "../../pacemaker/nodes/onEach";
 import type { ClusterStatus } from "../../pacemaker/model/status";
-import { postfixSetupScript, type PlannedSettings, type PostfixSetup } from "./model/sync";
-import { runNodeProgram } from "../../pacemaker/nodes/runProgram";
-
-/** The timeout of the script that reads the Postfix configuration of one node. */
-const timeoutSeconds = 30;
+import { setupProgram, type PlannedSettings, type PostfixSetup } from "./model/sync";
+import { tryCallNode } from "../../pacemaker/nodes/runProgram";
 
 export interface NodeSetups {
   readonly setups: ReadonlyMap<string, PostfixSetup>;
@@ -30,10 +27,8 @@ export async function readPostfixSetups(
   plannedFor?: (node: string) => PlannedSettings,
 ): Promise<NodeSetups> {
   const results = await queryNodes(session, nodes, (clusterNode) => {
-    const { node, host } = clusterNode;
-    const source = postfixSetupScript(instance, { node, planned: plannedFor?.(node), scale: host });
-    const program = { name: "the comparison of Postfix", source, timeoutSeconds, shownFields: [] };
-    return runNodeProgram<PostfixSetup>(session, clusterNode, program);
+    const { node } = clusterNode;
+    return tryCallNode(session, clusterNode, setupProgram, { instance, node, planned: plannedFor?.(node) });
   });
   const setups = new Map<string, PostfixSetup>();
   const unread = new Map<string, string>();

@@ -1,7 +1,6 @@
 /** Finds the nodes on which systemd would refuse to start a unit. Pacemaker learns of that only in a failover. */
 import { observeShared, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { parseToolOutput } from "../../pacemaker/nodes/nodeSet";
-import { queryNodes } from "../../pacemaker/nodes/onEach";
 import { askPartitionOf } from "../../pacemaker/nodes/partition";
 import { simulate } from "../../pacemaker/cib/simulate";
 import { quoteArgv } from "../../common/quote";
@@ -10,8 +9,8 @@ import { parseSimulatedOutcome } from "../../pacemaker/model/simulatedStatus";
 import { fullUnitName } from "../../pacemaker/model/unit";
 import { postfixInstanceOfUnit } from "../model/instance";
 import { systemdUnitOf } from "../model/stacks";
-import { programOf } from "../../node/program";
-import { runNodeProgram } from "../../pacemaker/nodes/runProgram";
+import type { NodeProgram } from "../../node/program";
+import { callNodes } from "../../pacemaker/nodes/runProgram";
 import { inlineRemedy, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
 import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import { listedFailuresOf } from "../../inspect/diagnosis/operationHistory";
@@ -19,11 +18,18 @@ import { findNode } from "../queues/queues";
 import { servesWithoutQuorum } from "./gate";
 import { observeSideOf } from "../../inspect/diagnosis/observeAnySide";
 
-/** What base/units.py prints for a unit. */
+/** What base/units.py returns for a unit. */
 interface Refusal {
   readonly unit: string;
   readonly reason: string;
 }
+
+const unitsProgram: NodeProgram<{ units: string[]; provided: { units: string[]; mounts: string[] } }, Refusal[]> = {
+  name: "the test of the units",
+  entry: "base.units",
+  timeoutSeconds: 60,
+  shownFields: ["reason"],
+};
 
 export async function findRefusedUnits(
   session: ClusterReader,
@@ -40,24 +46,14 @@ export async function findRefusedUnits(
   const mounts = primitives.flatMap(({ agent, options }) =>
     agent === "ocf:heartbeat:Filesystem" ? (options.directory ?? []) : [],
   );
-  const request = JSON.stringify({
-    units: [...idOf.keys()],
-    provided: { units: managed.map(({ unit }) => unit), mounts },
-  });
+  const request = { units: [...idOf.keys()], provided: { units: managed.map(({ unit }) => unit), mounts } };
   const online = inspection.status.nodes.filter((node) => node.online).map(({ name }) => name);
-  const answers = await queryNodes(session, online, (clusterNode) =>
-    runNodeProgram<Refusal[]>(session, clusterNode, {
-      name: "the test of the units",
-      source: programOf("base.units", clusterNode.host, [request]),
-      timeoutSeconds: 60,
-      shownFields: ["reason"],
-    }),
-  );
-  const findings = [...answers].map(async ([node, answer]) => {
-    if (!("output" in answer) || answer.output.length === 0) return [];
+  const answers = await callNodes(session, online, unitsProgram, request);
+  const findings = [...answers].map(async ([node, refusals = []]) => {
+    if (refusals.length === 0) return [];
     const mayRun = await askScheduler(session, inspection, node, online);
     const hasFailed = (id: string): boolean => listedFailuresOf(inspection, [id]).some((one) => one.node === node);
-    return answer.output.flatMap((refusal) => {
+    return refusals.flatMap((refusal) => {
       const id = idOf.get(refusal.unit)!;
       return mayRun(id) || hasFailed(id) ? diagnose(id, node, refusal) : [];
     });

@@ -8,10 +8,10 @@ import type { Cib, Primitive } from "../../pacemaker/model/cib";
 import { healthCheckOf, listeningPortsIn } from "../../pacemaker/model/healthCheck";
 import { isLinkLocal } from "../../pacemaker/model/network";
 import { hasOperationInProgress, type ClusterStatus } from "../../pacemaker/model/status";
-import { intakeProgram, intakeTimeoutSeconds, type Intake, type IntakeRequest } from "./model/intake";
+import { intakeProgram, type Intake, type IntakeRequest } from "./model/intake";
 import { mountDirectoryOf } from "../spool/model/locate";
 import { findPostfixStacks, type PostfixStack } from "../model/stacks";
-import { runNodeProgram } from "../../pacemaker/nodes/runProgram";
+import { tryCallNode } from "../../pacemaker/nodes/runProgram";
 
 /** An address of a Postfix stack, and a node to test for it. */
 export interface SmtpTarget extends Pick<IntakeRequest, "address" | "instance" | "port" | "ports"> {
@@ -116,17 +116,18 @@ export function probeSmtp(
       const from = clusterNode?.node ?? view.from ?? node;
       const ownRole = stableNodesOf(view.status, service).includes(node) ? "running" : "stopped";
       const role = from === node ? ownRole : "remote";
-      const intake: Intake = clusterNode
-        ? await runIntakeTest(session, clusterNode, {
-            address,
-            instance,
-            port,
-            ...(ports && { ports }),
-            role,
-            mounts: mountsOf(view.cib, service),
-          })
-        : { outcome: "unknown", error: `${from} does not answer over ssh` };
-      return { ...target, from, ...intake };
+      const request = {
+        address,
+        instance,
+        port,
+        ...(ports && { ports }),
+        role,
+        mounts: mountsOf(view.cib, service),
+      } as const;
+      const result = clusterNode
+        ? await tryCallNode(session, clusterNode, intakeProgram, request)
+        : { error: `${from} does not answer over ssh` };
+      return { ...target, from, ...("output" in result ? result.output : { outcome: "unknown", ...result }) };
     }),
   );
 }
@@ -150,14 +151,4 @@ export function probeStandbys(
 function mountsOf(cib: Cib, service: string): string[] {
   const { members = [] } = cib.groups.get(cib.primitives.get(service)?.group ?? "") ?? {};
   return members.flatMap((id) => cib.primitives.get(id) ?? []).flatMap((member) => mountDirectoryOf(member) ?? []);
-}
-
-async function runIntakeTest(session: NodeClient, clusterNode: ClusterNode, request: IntakeRequest): Promise<Intake> {
-  const result = await runNodeProgram<Intake>(session, clusterNode, {
-    name: "the intake test",
-    source: intakeProgram(request, clusterNode.host),
-    timeoutSeconds: intakeTimeoutSeconds,
-    shownFields: ["text", "error", "reply"],
-  });
-  return "output" in result ? result.output : { outcome: "unknown", error: result.error };
 }

@@ -12,7 +12,7 @@ import { addressKey, isLinkLocal } from "../../pacemaker/model/network";
 import { surveyProgram, type Survey, type SurveyRequest } from "./model/network";
 import { runLocalSmtpDialogue } from "./dialogue";
 import type { ClusterView, SmtpProbe } from "./intake";
-import { runNodeProgram } from "../../pacemaker/nodes/runProgram";
+import { tryCallNode } from "../../pacemaker/nodes/runProgram";
 
 export interface SurveyedAddress {
   readonly id: string;
@@ -55,12 +55,7 @@ export async function surveyNetwork(
   };
   const survey = (nodes: string[], requestOf: (node: string) => SurveyRequest): Promise<NetworkView["surveys"]> =>
     queryNodes(session, nodes, async (clusterNode) => {
-      const result = await runNodeProgram<Survey>(session, clusterNode, {
-        name: "the survey of the network",
-        source: surveyProgram(requestOf(clusterNode.node), clusterNode.host),
-        timeoutSeconds: 60,
-        shownFields: [],
-      });
+      const result = await tryCallNode(session, clusterNode, surveyProgram, requestOf(clusterNode.node));
       return "output" in result ? result.output : result;
     });
   const described = await survey(addresses.length > 0 ? status.nodes.map(({ name }) => name) : [], () => ({ scope }));

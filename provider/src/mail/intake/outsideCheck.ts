@@ -2,18 +2,13 @@
 import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../pacemaker/model/status";
-import {
-  findDialogueProblems,
-  dialogueRequest,
-  smtpDialogueScript,
-  type Dialogue,
-  type SmtpExpectations,
-} from "./model/dialogue";
-import { pythonCommand } from "../../common/python";
-import { parseToolOutput, findNodeByName, type NodeClient } from "../../pacemaker/nodes/nodeSet";
+import { findDialogueProblems, dialogueProgram, type Dialogue, type SmtpExpectations } from "./model/dialogue";
+import { findNodeByName, type NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import { runLocalSmtpDialogue } from "./dialogue";
-import { quoteOutput, withPrintable } from "../../common/toolOutput";
+import { quoteOutput } from "../../common/toolOutput";
+import { callNode } from "../../pacemaker/nodes/runProgram";
+import type { ExecResult } from "../../ssh/exec";
 
 /** Where an SMTP check connects from: a node that does not run the service, or the machine that runs Pulumi. */
 export type Viewpoint = "passive" | "pulumi";
@@ -157,31 +152,17 @@ async function chooseClientNode(
   return undefined;
 }
 
-/** The timeout of a whole SMTP session. Each single reply has a timeout of 15 s. */
-const dialogueTimeoutSeconds = 100;
-
-/** Runs the SMTP session from a node, with a Python script, and returns its record. */
-async function runSmtpDialogueOnNode(
+function runSmtpDialogueOnNode(
   { host, node }: ClusterNode,
   address: string,
   expected: SmtpExpectations,
 ): Promise<Dialogue> {
-  const { port } = expected;
-  const request = dialogueRequest(address, expected, host);
-  const argv = pythonCommand("-", request);
-  const { code, stdout, stderr } = await host.exec(argv, {
-    reads: true,
-    stdin: smtpDialogueScript(),
-    timeoutSeconds: dialogueTimeoutSeconds,
-  });
-  if (code === 0)
-    return parseToolOutput({ host, node }, "the SMTP check", stdout, (text) =>
-      withPrintable(host, JSON.parse(text) as Dialogue, ["wire", "error"]),
+  const failure = ({ code, stdout, stderr }: ExecResult): Error =>
+    new PacemakerError(
+      "cluster",
+      `the SMTP check of ${address}, port ${expected.port}, could not be run from ${node} (exit code ${code}):\n${quoteOutput(host, stderr || stdout)}\n` +
+        `The check needs Python on that node. pcs also needs Python, so check that "pcs --version" works there.`,
+      host.address,
     );
-  throw new PacemakerError(
-    "cluster",
-    `the SMTP check of ${address}, port ${port}, could not be run from ${node} (exit code ${code}):\n${quoteOutput(host, stderr || stdout)}\n` +
-      `The check needs Python on that node. pcs also needs Python, so check that "pcs --version" works there.`,
-    host.address,
-  );
+  return callNode({ host, node }, dialogueProgram, { address, expected }, failure);
 }

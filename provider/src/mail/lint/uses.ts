@@ -3,7 +3,7 @@ import { parseServiceOverrides } from "../configuration/model/masterCf";
 import type { ServerRole } from "../model/serverUnits";
 import type { PostfixSetup } from "../comparison/model/sync";
 import { expandKnownReferences } from "../configuration/model/references";
-import { programOf } from "../../node/program";
+import type { NodeProgram } from "../../node/program";
 
 /** A TCP address, or the possible paths of a socket: an absolute path depends on whether the client runs in a chroot. */
 export type Endpoint = { readonly host: string; readonly port: number } | { readonly paths: readonly string[] };
@@ -27,10 +27,13 @@ const defaults = {
 /** These stand in for a master.cf that is not known. */
 const usualServices = { "smtp/inet": "n - - - - smtpd", "cleanup/unix": "n - - - 0 cleanup" };
 
-/** Returns a Python program that prints `ServerUse[]`. It is given the settings, which a node may not have yet. */
-export function serverUsesProgram(texts: PostfixTexts): string {
-  return programOf("postfix.uses", undefined, [servicesArgument(texts)]);
-}
+/** It is given the settings, which a node may not have yet. */
+export const serverUsesProgram: NodeProgram<PostfixTexts, ServerUse[]> = {
+  name: "the inspection script",
+  entry: "postfix.uses",
+  argumentsOf: (texts) => ({ services_json: servicesArgument(texts) }),
+  timeoutSeconds: 45,
+};
 
 /** Returns the services as JSON, each with its expanded settings, in the form of `Service` in configuration.py. */
 export function servicesArgument({ main, master }: PostfixTexts): string {

@@ -110,3 +110,11 @@ ${instanceShellFunctions}
 configOf "$1"`;
   return ["/bin/sh", "-c", script, "the folder of Postfix", instance];
 }
+
+/** Replaces the instance in a request to a node by `find_folder`, the command that prints its configuration directory. */
+export function withFolderCommand<Request extends { readonly instance: string }>({
+  instance,
+  ...rest
+}: Request): object {
+  return { ...rest, find_folder: findConfigFolderCommand(instance) };
+}

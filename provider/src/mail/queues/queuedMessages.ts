@@ -11,9 +11,7 @@ import {
   type QueuedMessage,
   type Selection,
 } from "./model/queuedMessages";
-import { runNodeProgram } from "../../pacemaker/nodes/runProgram";
-
-const timeoutSeconds = 600;
+import { tryCallNode } from "../../pacemaker/nodes/runProgram";
 
 /** How many messages one command changes. A retry takes a process for each message. */
 const messagesPerCommand: Readonly<Record<QueueAction, number>> = {
@@ -30,9 +28,7 @@ export async function listMessages(
   instance: string,
   selection: Selection,
 ): Promise<{ readonly messages: QueuedMessage[] } | { readonly error: string }> {
-  const source = listingProgram(instance, selection, clusterNode.host);
-  const program = { name: "the list of messages", source, timeoutSeconds, shownFields: [] };
-  const result = await runNodeProgram<string>(session, clusterNode, program);
+  const result = await tryCallNode(session, clusterNode, listingProgram, { instance, selection });
   if ("error" in result) return result;
   // Most messages of a long queue have the same few reasons.
   const reasons = new Map<string, string>();
@@ -75,9 +71,8 @@ export async function handleMessages(
   let handled: Handled = { done: [], runs: true };
   for (let start = 0; start < messages.length && handled.error === undefined; start += step) {
     if (start > 0) tell(start);
-    const source = handlingProgram(instance, action, messages.slice(start, start + step), clusterNode.host);
-    const program = { name: "the change of messages", source, timeoutSeconds, shownFields: ["error"], changes: true };
-    const result = await runNodeProgram<Handled>(session, clusterNode, program);
+    const request = { instance, action, messages: messages.slice(start, start + step) };
+    const result = await tryCallNode(session, clusterNode, handlingProgram, request);
     handled =
       "error" in result
         ? { ...handled, error: result.error }

@@ -1,40 +1,83 @@
-/** Runs a Python program on a node, as root if the login may. */
+/** Calls the Python programs on a node. */
 import type { ClusterNode } from "./clusterNode";
 import { asPacemakerError, parseToolOutput, type NodeClient } from "./nodeSet";
 import { findPythonForSudo, pythonCommand } from "../../common/python";
 import { printable, withPrintable } from "../../common/toolOutput";
+import { queryNodes } from "./onEach";
+import { PacemakerError } from "../../common/errors";
+import { sourceOf, type NodeProgram } from "../../node/program";
+import type { ExecResult, Host } from "../../ssh/exec";
 
-export interface NodeProgram {
-  /** What the program is called in an error. */
-  readonly name: string;
-  readonly source: string;
-  readonly timeoutSeconds: number;
-  /** The names of the fields in its JSON output that may be shown to the user. */
-  readonly shownFields: readonly string[];
-  /** Whether it changes the node, so that the outcome is unknown if the connection is lost. */
-  readonly changes?: boolean;
+/** A program's reply, or why it could not be run. */
+export type CallResult<Reply> = { readonly output: Reply } | { readonly error: string };
+
+/**
+ * Runs a program, and returns what it has printed.
+ *
+ * @param sudoCommand the result of `findSudoCommand`
+ */
+export function execProgram<Request extends object>(
+  host: Host,
+  program: NodeProgram<Request, unknown>,
+  request: Request,
+  sudoCommand?: readonly string[],
+): Promise<ExecResult> {
+  const { timeoutSeconds } = program;
+  return host.exec(sudoCommand ?? pythonCommand("-"), {
+    stdin: sourceOf(program, request, host),
+    rights: program.needsRoot || sudoCommand ? "root" : "none",
+    reads: !program.changes,
+    timeoutSeconds: typeof timeoutSeconds === "number" ? timeoutSeconds : timeoutSeconds(request),
+  });
 }
 
-/** Returns the program's JSON output, or why it could not be run. Never throws. */
-export async function runNodeProgram<Output>(
+/**
+ * Returns a program's reply.
+ *
+ * @param failure returns the error to throw if the program fails
+ */
+export async function callNode<Request extends object, Reply>(
+  clusterNode: ClusterNode,
+  program: NodeProgram<Request, Reply>,
+  request: Request,
+  failure: (result: ExecResult) => Error,
+  sudoCommand?: readonly string[],
+): Promise<Reply> {
+  const result = await execProgram(clusterNode.host, program, request, sudoCommand);
+  if (result.code !== 0) throw failure(result);
+  return parseToolOutput(clusterNode, program.name, result.stdout, (text) =>
+    withPrintable(clusterNode.host, JSON.parse(text) as Reply, program.shownFields ?? []),
+  );
+}
+
+/** Like `callNode`, but never throws, and runs the program as root if the login may. */
+export async function tryCallNode<Request extends object, Reply>(
   session: NodeClient,
   clusterNode: ClusterNode,
-  { name, source, timeoutSeconds, shownFields, changes = false }: NodeProgram,
-): Promise<{ readonly output: Output } | { readonly error: string }> {
+  program: NodeProgram<Request, Reply>,
+  request: Request,
+): Promise<CallResult<Reply>> {
+  const failure = ({ code, stderr }: ExecResult): Error =>
+    new PacemakerError("cluster", printable(clusterNode.host, stderr).split("\n").at(-1) || `exit code ${code}`);
   try {
-    const asRoot = await findSudoCommand(session, clusterNode);
-    const { code, stdout, stderr } = await clusterNode.host.exec(asRoot ?? pythonCommand("-"), {
-      stdin: source,
-      rights: asRoot ? "root" : "none",
-      reads: !changes,
-      timeoutSeconds,
-    });
-    if (code !== 0) return { error: printable(clusterNode.host, stderr).split("\n").at(-1) || `exit code ${code}` };
-    const parse = (text: string): Output => withPrintable(clusterNode.host, JSON.parse(text) as Output, shownFields);
-    return { output: parseToolOutput(clusterNode, name, stdout, parse) };
+    const sudoCommand = await findSudoCommand(session, clusterNode);
+    return { output: await callNode(clusterNode, program, request, failure, sudoCommand) };
   } catch (error) {
     return { error: asPacemakerError(error).message };
   }
+}
+
+/** Returns the replies by node. An unreachable node is omitted, and one on which the program fails has no reply. */
+export function callNodes<Request extends object, Reply>(
+  session: NodeClient,
+  nodes: readonly string[],
+  program: NodeProgram<Request, Reply>,
+  request: Request,
+): Promise<ReadonlyMap<string, NonNullable<Reply> | undefined>> {
+  return queryNodes(session, nodes, async (clusterNode) => {
+    const result = await tryCallNode(session, clusterNode, program, request);
+    return ("output" in result ? result.output : undefined) ?? undefined;
+  });
 }
 
 /**

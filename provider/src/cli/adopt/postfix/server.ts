@@ -1,15 +1,14 @@
 /** Asks a server about its Postfix over ssh. */
 import { debian } from "../../../common/distributions";
 import { PacemakerError } from "../../../common/errors";
-import { pythonCommand } from "../../../common/python";
 import type { Endpoint } from "../../../mail/lint/uses";
 import { namesOwnTables } from "../../../mail/configuration/model/addedSettings";
 import { parseMainCf } from "../../../mail/configuration/model/mainCf";
 import { auditTablesCommand, type ToolTable } from "../../../mail/configuration/model/maps";
 import { parseMasterCf } from "../../../mail/configuration/model/masterCf";
 import type { Surroundings } from "../../../mail/comparison/model/surroundings";
-import { programOf } from "../../../node/program";
-import type { Host } from "../../../ssh/exec";
+import type { Host, ExecResult } from "../../../ssh/exec";
+import { execProgram } from "../../../pacemaker/nodes/runProgram";
 
 export const configFolder = "/etc/postfix";
 
@@ -130,30 +129,33 @@ type SettingsReply =
   | (Omit<ServerSettings, "main" | "master" | "defaults" | "derived" | "effective"> &
       Readonly<Record<"main" | "master" | "defaults" | "derived" | "effective", string>>);
 
+const timeoutSeconds = 120;
+
 export function serverOverSsh(host: Host): Server {
-  const runModule = <Reply>(name: string, ...args: string[]): Promise<Reply> =>
-    ask(host, pythonCommand("-"), programOf(name, host, args));
+  const call = async <Reply>(entry: string, request: object): Promise<Reply> =>
+    parseReply(host, await execProgram(host, { name: entry, entry, needsRoot: true, timeoutSeconds }, request));
   return {
-    settings: async () => parseSettings(host, await runModule("postfix.survey", "settings", debian.releaseFile)),
+    settings: async () =>
+      parseSettings(host, await call("postfix.survey:survey_settings", { debian_file: debian.releaseFile })),
     async files(paths, limits, namedBy = []) {
-      const request = JSON.stringify({ paths, namedBy, ...limits });
-      const files = await runModule<{ content?: string }[]>("postfix.survey", "files", request);
+      const request = { paths, named_by: namedBy, ...limits };
+      const files = await call<{ content?: string }[]>("postfix.survey:survey_files", request);
       return files.map((file) => ({ ...file, content: Buffer.from(file.content ?? "", "base64") }) as ServerFile);
     },
-    audit: (tables) => ask(host, auditTablesCommand(configFolder, tables)),
-    surroundings() {
-      const program = programOf("postfix.surroundings", host, [configFolder]);
-      return ask<ServerSurroundings>(host, pythonCommand("-"), program).catch(() => undefined);
+    async audit(tables) {
+      const options = { stdin: "", rights: "root", reads: true, timeoutSeconds } as const;
+      return parseReply(host, await host.exec(auditTablesCommand(configFolder, tables), options));
     },
-    servers: (services, names) => runModule("postfix.asked", services, JSON.stringify(names)),
-    jobs: (paths) => runModule("postfix.jobs", JSON.stringify(paths)),
-    undefinedVariables: () => runModule("postfix.variables", configFolder),
+    surroundings: () =>
+      call<ServerSurroundings>("postfix.surroundings", { folder: configFolder }).catch(() => undefined),
+    servers: (services, names) => call("postfix.asked", { services_json: services, built_in: names }),
+    jobs: (paths) => call("postfix.jobs", { paths }),
+    undefinedVariables: () => call("postfix.variables:list_references", { folder: configFolder }),
   };
 }
 
 /** An error quotes nothing of the output, which may have passwords that no `SecretSet` knows yet. */
-async function ask<Reply>(host: Host, argv: readonly string[], stdin = ""): Promise<Reply> {
-  const { code, stdout } = await host.exec(argv, { stdin, rights: "root", reads: true, timeoutSeconds: 120 });
+function parseReply<Reply>(host: Host, { code, stdout }: ExecResult): Reply {
   if (code === 127) throw failure(host, "Python is not installed there. Install python3.");
   if (code !== 0) throw failure(host, `Python ended with the code ${code} there. It must have version 3.6 or newer.`);
   try {

@@ -13,7 +13,6 @@ import {
 import type { ClusterStatus } from "../../../pacemaker/model/status";
 import { isGated, type JointView } from "../../../pacemaker/model/jointView";
 import { parseQuorumFlags } from "../../../pacemaker/model/votes";
-import { pythonCommand } from "../../../common/python";
 import {
   asPacemakerError,
   findNodeByName,
@@ -23,13 +22,7 @@ import {
   type NodeClient,
 } from "../../../pacemaker/nodes/nodeSet";
 import { observe, type ClusterReader } from "../../../pacemaker/cib/cibReader";
-import {
-  parseNodeSnapshot,
-  buildInspectionScript,
-  findInspectionTargets,
-  type JobResults,
-  type InspectionTargets,
-} from "./probe";
+import { parseNodeSnapshot, inspectionProgram, findInspectionTargets, type InspectionTargets } from "./probe";
 import { quoteOutput } from "../../../common/toolOutput";
 import { serverUsesProgram, type PostfixTexts, type ServerUse } from "../../../mail/lint/uses";
 import type { PostfixSetup } from "../../../mail/comparison/model/sync";
@@ -39,15 +32,15 @@ import { describeDevices } from "../../fencing/agents";
 import { tryDevice, type DeviceTrial } from "../../fencing/trial";
 import { enabledFencingDevices } from "../../../pacemaker/model/fencing";
 import { observeSideOf } from "../../diagnosis/observeAnySide";
+import type { NodeProgram } from "../../../node/program";
+import { callNode } from "../../../pacemaker/nodes/runProgram";
+import type { ExecResult } from "../../../ssh/exec";
 
 /** A node that could not be inspected, with the error that prevented it. */
 export interface UninspectedNode {
   readonly node: string;
   readonly error: PacemakerError;
 }
-
-/** The timeout of the inspection script on one node. */
-const inspectionTimeoutSeconds = 45;
 
 /**
  * Asks all hosts for their view, reads the CIB and the status from the side that counts, and then runs the inspection
@@ -159,38 +152,33 @@ export async function inspectPostfix(
 }
 
 /** Runs the inspection script on a node, and returns the state of its systemd units, addresses and files. */
-function inspectNode(session: NodeClient, node: string, targets: InspectionTargets): Promise<NodeSnapshot> {
-  const script = buildInspectionScript(targets, session.connection, node);
-  return runScript(session, node, script, (text) => parseNodeSnapshot(targets, JSON.parse(text) as JobResults));
+async function inspectNode(session: NodeClient, node: string, targets: InspectionTargets): Promise<NodeSnapshot> {
+  const { clusterNode, reply } = await runScript(session, node, inspectionProgram, { targets, node });
+  return parseToolOutput(clusterNode, inspectionProgram.name, "", () => parseNodeSnapshot(targets, reply));
 }
 
 /** Returns the servers that the settings name, except those that Postfix spawns itself. The node only runs the search. */
-export function findServerUses(session: NodeClient, node: string, settings: PostfixTexts): Promise<ServerUse[]> {
-  return runScript(session, node, serverUsesProgram(settings), (text) => JSON.parse(text) as ServerUse[]);
+export async function findServerUses(session: NodeClient, node: string, settings: PostfixTexts): Promise<ServerUse[]> {
+  return (await runScript(session, node, serverUsesProgram, settings)).reply;
 }
 
-async function runScript<Result>(
+async function runScript<Request extends object, Reply>(
   session: NodeClient,
   node: string,
-  stdin: string,
-  parse: (text: string) => Result,
-): Promise<Result> {
+  program: NodeProgram<Request, Reply>,
+  request: Request,
+): Promise<{ clusterNode: ClusterNode; reply: Reply }> {
   const clusterNode = await findNodeByName(session, node);
   if (!clusterNode)
     throw new PacemakerError(
       "connect",
       `${node} cannot be reached through any host in connection.hosts. Add its address, or check that it accepts SSH connections.`,
     );
-  const { code, stdout, stderr } = await clusterNode.host.exec(pythonCommand("-"), {
-    reads: true,
-    stdin,
-    timeoutSeconds: inspectionTimeoutSeconds,
-  });
-  if (code !== 0)
-    throw new PacemakerError(
+  const failure = ({ code, stderr }: ExecResult): Error =>
+    new PacemakerError(
       "cluster",
       `${node} could not be queried for its units, addresses and files, exit code ${code}:\n${quoteOutput(clusterNode.host, stderr)}`,
       clusterNode.host.address,
     );
-  return parseToolOutput(clusterNode, "the inspection script", stdout, parse);
+  return { clusterNode, reply: await callNode(clusterNode, program, request, failure) };
 }

@@ -12,24 +12,24 @@ import { parseAddresses, showAddressesCommand } from "../../../pacemaker/model/n
 import { parseUnit, startProperties, unitProperties } from "../../../pacemaker/model/unit";
 import { greetingParameters, parsePostconfOutput } from "../../../mail/model/listening";
 import { findConfigFolderCommand, postfixInstanceOfUnit, emptyMynetworksOption } from "../../../mail/model/instance";
-import { postfixSetupScript, type PostfixSetup } from "../../../mail/comparison/model/sync";
+import { setupProgram, type PostfixSetup } from "../../../mail/comparison/model/sync";
 import { pythonCommand } from "../../../common/python";
-import { readNodeScript } from "../../../common/nodeScripts";
 import { scaleLimit, type TimeoutScale } from "../../../common/timeoutFactor";
 import { listRestartableCommand } from "../rules/needrestart";
 import { parseListeners, showListenersCommand } from "../../../mail/lint/listeners";
 import type { ExecResult } from "../../../ssh/exec";
+import { sourceOf, type NodeProgram } from "../../../node/program";
 
-/** How long each command of batch.py may take. */
+/** How long each command of base/batch.py may take. */
 const jobTimeoutSeconds = 20;
 
-/** A command that batch.py runs on the node. */
+/** A command that base/batch.py runs on the node. */
 interface Job {
   readonly argv: readonly string[];
   readonly stdin?: string;
 }
 
-/** The results of the commands that batch.py ran, by job name. */
+/** The results of the commands that base/batch.py ran, by job name. */
 export type JobResults = Readonly<Record<string, ExecResult | undefined>>;
 
 /** The units, addresses, resource agents and Postfix instances to inspect on every node. */
@@ -110,10 +110,20 @@ all=$({ printf '%s\n' $direct; starters $(printf '%s\n' $direct | grep '\.servic
  */
 const showPostfixSettingsScript = `folder=$("$@") && exec postconf -c "$folder" ${emptyMynetworksOption} -x ${greetingParameters.join(" ")}`;
 
-/** Returns the Python script that runs all inspection commands on a node. */
-export function buildInspectionScript(targets: InspectionTargets, scale: TimeoutScale = {}, node = ""): string {
+/** Runs all inspection commands on a node. */
+export const inspectionProgram: NodeProgram<{ targets: InspectionTargets; node?: string }, JobResults> = {
+  name: "the inspection script",
+  entry: "base.batch",
+  argumentsOf: ({ targets, node }, scale) => ({
+    jobs: listJobs(targets, scale, node),
+    seconds: scaleLimit(scale, jobTimeoutSeconds),
+  }),
+  timeoutSeconds: 45,
+};
+
+function listJobs(targets: InspectionTargets, scale: TimeoutScale, node = ""): Record<string, Job> {
   const { units, addresses, stoppedAddresses: silent, agents, postfix } = targets;
-  const jobs: Record<string, Job> = {
+  return {
     addresses: { argv: showAddressesCommand },
     pacemaker: { argv: ["pacemakerd", "--version"] },
     agents: { argv: ["sha256sum", "--", ...new Set(agents.values())] },
@@ -128,14 +138,12 @@ export function buildInspectionScript(targets: InspectionTargets, scale: Timeout
     ...jobsFor(postfix, "folder", (instance) => ({ argv: findConfigFolderCommand(instance) })),
     ...jobsFor(postfix, "setup", (instance) => ({
       argv: pythonCommand("-"),
-      stdin: postfixSetupScript(instance, { node, scale }),
+      stdin: sourceOf(setupProgram, { instance, node }, scale),
     })),
     ...jobsFor(postfix, "settings", (instance) => ({
       argv: ["/bin/sh", "-c", showPostfixSettingsScript, "postconf", ...findConfigFolderCommand(instance)],
     })),
   };
-  // Encoding the jobs as JSON twice yields a string literal that is also valid in Python.
-  return `import json\njobs = json.loads(${JSON.stringify(JSON.stringify(jobs))})\nseconds = ${scaleLimit(scale, jobTimeoutSeconds)}\n${readNodeScript(__dirname, "batch.py")}`;
 }
 
 const addressFamilyFlag = (ip: string): string => (isIPv6(ip) ? "-6" : "-4");

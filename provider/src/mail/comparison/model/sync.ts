@@ -1,7 +1,6 @@
 /** What is read of a node's Postfix in order to compare it with that of other nodes. */
-import type { TimeoutScale } from "../../../common/timeoutFactor";
 import { revisionFolder } from "../../../pacemaker/model/files";
-import { programOf } from "../../../node/program";
+import type { NodeProgram } from "../../../node/program";
 import { findConfigFolderCommand } from "../../model/instance";
 import type { MainChanges } from "../../configuration/model/mainCf";
 import type { MasterChanges } from "../../configuration/model/masterCf";
@@ -65,24 +64,25 @@ export interface PlannedSettings {
 }
 
 export interface SetupRequest {
+  readonly instance: string;
   /** The node's name in the cluster, which may differ from its host name. */
   readonly node?: string;
   /** If given, the setup is the one that the node would have with these settings. The node is not changed. */
   readonly planned?: PlannedSettings | undefined;
-  readonly scale?: TimeoutScale;
 }
 
-/** Returns the source of the Python program that prints a node's `PostfixSetup` as JSON. */
-export function postfixSetupScript(instance: string, { node = "", planned, scale }: SetupRequest = {}): string {
-  const request = {
+export const setupProgram: NodeProgram<SetupRequest, PostfixSetup> = {
+  name: "the comparison of Postfix",
+  entry: "postfix.setup",
+  argumentsOf: ({ instance, node = "", planned }) => ({
     node,
     findFolder: findConfigFolderCommand(instance),
     records: `${revisionFolder}/postfixConfiguration-*`,
     listParameters,
     ...(planned ?? { main: {}, master: {}, files: {} }),
-  };
-  return programOf("postfix.setup", scale, [JSON.stringify(request)]);
-}
+  }),
+  timeoutSeconds: 30,
+};
 
 /** The values of the parameters that the program declares with `perNode`, keyed by node name. */
 export type PerNodeValues = ReadonlyMap<string, MainChanges>;

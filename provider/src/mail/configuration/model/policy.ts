@@ -1,8 +1,7 @@
 /** The policy that a program states with `expect` and `accept`, in the form in which the nodes read it. */
-import type { TimeoutScale } from "../../../common/timeoutFactor";
 import type { DesiredFile, ObservedFiles } from "../../../pacemaker/model/files";
-import { programOf } from "../../../node/program";
-import { findConfigFolderCommand } from "../../model/instance";
+import type { NodeProgram } from "../../../node/program";
+import { withFolderCommand } from "../../model/instance";
 
 /** `PostfixExpectation` in mail/configuration/postfixConfiguration.ts describes the fields. */
 export interface Expectation {
@@ -62,12 +61,12 @@ export interface PolicyReport {
   readonly error?: string;
 }
 
-/** Returns the Python program that asks a throw-away Postfix on the node's files, and prints a `PolicyReport`. */
-export function policyProgram(
-  question: PolicyQuestion,
-  service: string,
-  instance: string,
-  scale: TimeoutScale,
-): string {
-  return programOf("trial.report", scale, [question, service, ...findConfigFolderCommand(instance)]);
-}
+/** Asks a throw-away Postfix that runs on the node's files. */
+export const policyProgram: NodeProgram<{ question: PolicyQuestion; service: string; instance: string }, PolicyReport> =
+  {
+    name: "the trial of the policy",
+    entry: "trial.report",
+    argumentsOf: withFolderCommand,
+    timeoutSeconds: 40,
+    shownFields: ["faults", "error"],
+  };

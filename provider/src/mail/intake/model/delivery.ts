@@ -1,7 +1,6 @@
 /** Builds the programs that tell on a node whether its mail leaves, and which certificates its Postfix presents. */
-import type { TimeoutScale } from "../../../common/timeoutFactor";
-import { findConfigFolderCommand } from "../../model/instance";
-import { programOf } from "../../../node/program";
+import { withFolderCommand } from "../../model/instance";
+import type { NodeProgram } from "../../../node/program";
 
 /** How long a message may wait before that is reported. */
 export const patienceSeconds = 120;
@@ -66,17 +65,18 @@ export interface DeliveryReport {
   readonly pauseTable?: string | null;
 }
 
-/** Returns the Python program that prints a `DeliveryReport` as JSON. */
-export function deliveryProgram(
-  service: string,
-  instance: string,
-  scale: TimeoutScale,
-  patience = patienceSeconds,
-): string {
-  return programOf("delivery.report", scale, [service, String(patience), ...findConfigFolderCommand(instance)]);
-}
+export const deliveryProgram: NodeProgram<{ service: string; instance: string }, DeliveryReport> = {
+  name: "the delivery test",
+  entry: "delivery.report",
+  argumentsOf: (request) => withFolderCommand({ ...request, patience: patienceSeconds }),
+  timeoutSeconds: 60,
+  shownFields: ["reason", "path"],
+};
 
-/** Returns the Python program that prints only the certificates. */
-export function certificatesProgram(instance: string, scale: TimeoutScale): string {
-  return programOf("delivery.certificates", scale, findConfigFolderCommand(instance));
-}
+export const certificatesProgram: NodeProgram<{ instance: string }, ServerCertificate[]> = {
+  name: "the list of certificates",
+  entry: "delivery.certificates",
+  argumentsOf: withFolderCommand,
+  timeoutSeconds: 60,
+  shownFields: ["path"],
+};

@@ -1,8 +1,8 @@
 /** Describes the SMTP dialogue that verifies a mail service, and compares its result with the declared expectations. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { readNodeScript } from "../../../common/nodeScripts";
-import { scaleLimit, timeoutAdvice, type TimeoutScale } from "../../../common/timeoutFactor";
+import { scaleLimit, timeoutAdvice } from "../../../common/timeoutFactor";
+import type { NodeProgram } from "../../../node/program";
 
 /** The behaviour that a mail service must show to an SMTP client. */
 export interface SmtpExpectations {
@@ -17,7 +17,7 @@ export interface SmtpExpectations {
   readonly certificate?: { readonly name: string; readonly days: number };
 }
 
-/** The record of one SMTP dialogue. dialogue.py prints the same structure as JSON. */
+/** The record of one SMTP dialogue. intake/outside.py returns the same structure. */
 export interface Dialogue {
   /** Why the dialogue ended early, such as a failed connection, a missing reply or a failed TLS handshake. */
   readonly error?: string | undefined;
@@ -122,23 +122,18 @@ export const answerSeconds = 15;
 /** The maximum number of lines in one SMTP reply. A peer that sends more is not a mail service. */
 export const mostLines = 100;
 
-/**
- * Returns the source of the script that holds the SMTP dialogue from a node. It is written in Python, which every node
- * has because pcs needs it. The script takes the result of `dialogueRequest` as its first argument and prints a
- * `Dialogue`.
- */
-export const smtpDialogueScript = (): string => readNodeScript(__dirname, "dialogue.py");
-
-/** Returns the JSON argument that tells dialogue.py where to connect and whether to use TLS. */
-export function dialogueRequest(address: string, expected: SmtpExpectations, scale: TimeoutScale = {}): string {
-  const { port } = expected;
-  return JSON.stringify({
+/** Holds the dialogue from a node. */
+export const dialogueProgram: NodeProgram<{ address: string; expected: SmtpExpectations }, Dialogue> = {
+  name: "the SMTP check",
+  entry: "intake.outside",
+  argumentsOf: ({ address, expected }, scale) => ({
     address,
-    port,
-    answerSeconds: scaleLimit(scale, answerSeconds),
-    mostLines,
-    isWrapped: usesImplicitTls(port),
-    wantsTls: wantsTls(expected),
+    port: expected.port,
+    seconds: scaleLimit(scale, answerSeconds),
+    most_lines: mostLines,
+    tls: usesImplicitTls(expected.port) ? "implicit" : wantsTls(expected) ? "starttls" : "none",
     name: tlsServerName(expected),
-  });
-}
+  }),
+  timeoutSeconds: 100,
+  shownFields: ["wire", "error"],
+};

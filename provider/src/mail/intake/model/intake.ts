@@ -1,7 +1,7 @@
 /** Builds the intake test, which answers on a node whether that node takes mail. monitoring.py has its steps. */
-import { scaleLimit, type TimeoutScale } from "../../../common/timeoutFactor";
-import { findConfigFolderCommand, postfixServiceNames } from "../../model/instance";
-import { programOf } from "../../../node/program";
+import { scaleLimit } from "../../../common/timeoutFactor";
+import { postfixServiceNames, withFolderCommand } from "../../model/instance";
+import type { NodeProgram } from "../../../node/program";
 
 export interface IntakeRequest {
   readonly address: string;
@@ -105,16 +105,16 @@ const acceptSeconds = 5;
 /** How long each part may take, and each reply up to EHLO. smtpd may wait for DNS before it greets. */
 const replySeconds = 10;
 
-/** The timeout of the whole test. The first step that reaches its own limit ends the test well before that. */
-export const intakeTimeoutSeconds = 90;
-
-/** Returns the Python program that prints an `Intake` as JSON. */
-export function intakeProgram({ instance, ...request }: IntakeRequest, scale: TimeoutScale = {}): string {
-  const requestJson = JSON.stringify({
-    ...request,
-    units: postfixServiceNames(instance),
+export const intakeProgram: NodeProgram<IntakeRequest, Intake> = {
+  name: "the intake test",
+  entry: "intake.monitoring",
+  argumentsOf: (request, scale) => ({
+    ...withFolderCommand(request),
+    units: postfixServiceNames(request.instance),
     accept_seconds: scaleLimit(scale, acceptSeconds),
     reply_seconds: scaleLimit(scale, replySeconds),
-  });
-  return programOf("intake.monitoring", scale, [requestJson, ...findConfigFolderCommand(instance)]);
-}
+  }),
+  // The first step that reaches its own limit ends the test well before this.
+  timeoutSeconds: 90,
+  shownFields: ["text", "error", "reply"],
+};

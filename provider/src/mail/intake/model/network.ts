@@ -1,6 +1,5 @@
 /** Builds the survey, which answers on a node whether clients can reach it at the floating addresses. */
-import type { TimeoutScale } from "../../../common/timeoutFactor";
-import { programOf } from "../../../node/program";
+import type { NodeProgram } from "../../../node/program";
 
 export type NetworkFault =
   "down" | "no-carrier" | "silent" | "no-gateway" | "no-default-route" | "no-route" | "no-address";
@@ -43,7 +42,8 @@ export interface Survey {
   readonly claimants?: Readonly<Record<string, readonly string[]>>;
 }
 
-/** Returns the Python program that prints a `Survey` as JSON. */
-export function surveyProgram(request: SurveyRequest, scale: TimeoutScale = {}): string {
-  return programOf("network.survey", scale, [JSON.stringify(request)]);
-}
+export const surveyProgram: NodeProgram<SurveyRequest, Survey> = {
+  name: "the survey of the network",
+  entry: "network.survey",
+  timeoutSeconds: 60,
+};

@@ -1,7 +1,6 @@
 /** Builds the program that has a node's Postfix try its fixed next hops. The folder `nexthop` of the Python has the rules. */
-import type { TimeoutScale } from "../../../common/timeoutFactor";
-import { programOf } from "../../../node/program";
-import { findConfigFolderCommand } from "../../model/instance";
+import type { NodeProgram } from "../../../node/program";
+import { withFolderCommand } from "../../model/instance";
 
 /** What the next hop of one route has answered a node. */
 export interface HopTrial {
@@ -28,11 +27,12 @@ export interface HopTrial {
 /** The outcomes by the numbers of `Admission` in decision/hops.py, where the greater one is the better one. */
 export const admissions = ["refused", "partly", "served"] as const;
 
-/**
- * Returns the Python program that prints a list of `HopTrial` as JSON, or null if it lacks the rights.
- *
- * @param floating the addresses of the stack. A server at one of them is no next hop.
- */
-export function nextHopsProgram(instance: string, floating: readonly string[], scale: TimeoutScale): string {
-  return programOf("nexthop.report", scale, [floating.join(), ...findConfigFolderCommand(instance)]);
-}
+/** `floating` has the stack's addresses, at which a server is no next hop. The reply is null if the rights are missing. */
+export const nextHopsProgram: NodeProgram<{ instance: string; floating: readonly string[] }, HopTrial[] | null> = {
+  name: "the trial of the next hops",
+  entry: "nexthop.report",
+  argumentsOf: withFolderCommand,
+  // A trial may first wait for one that the health check has begun.
+  timeoutSeconds: 70,
+  shownFields: ["hop", "reason"],
+};

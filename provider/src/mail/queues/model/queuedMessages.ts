@@ -1,7 +1,6 @@
 /** Builds the programs that list the messages in a node's queue, and that hold, release, retry or delete them. */
-import type { TimeoutScale } from "../../../common/timeoutFactor";
-import { programOf } from "../../../node/program";
-import { findConfigFolderCommand } from "../../model/instance";
+import type { NodeProgram } from "../../../node/program";
+import { withFolderCommand } from "../../model/instance";
 
 export interface QueuedRecipient {
   readonly address: string;
@@ -62,19 +61,27 @@ export interface Handled {
   readonly error?: string;
 }
 
-/** Returns the Python program that prints the selected messages, as compressed JSON. */
-export function listingProgram(instance: string, selection: Selection, scale: TimeoutScale): string {
-  return programOf("delivery.listing", scale, [JSON.stringify(selection), ...findConfigFolderCommand(instance)]);
-}
+/** The reply has the selected messages, as JSON that is compressed and then encoded in base64. */
+export const listingProgram: NodeProgram<{ instance: string; selection: Selection }, string> = {
+  name: "the list of messages",
+  entry: "delivery.listing",
+  argumentsOf: withFolderCommand,
+  timeoutSeconds: 600,
+};
 
-/** Returns the Python program that changes these messages, and no later one with the same id. It prints a `Handled`. */
-export function handlingProgram(
-  instance: string,
-  action: QueueAction,
-  messages: readonly QueuedMessage[],
-  scale: TimeoutScale,
-): string {
-  const arrivals = Object.fromEntries(messages.map(({ queueId, arrivalTime }) => [queueId, arrivalTime]));
-  const request = [action, queuesOfAction[action].join(" "), JSON.stringify(arrivals)];
-  return programOf("delivery.handling", scale, [...request, ...findConfigFolderCommand(instance)]);
-}
+/** Changes these messages, and no later one with the same id. */
+export const handlingProgram: NodeProgram<
+  { instance: string; action: QueueAction; messages: readonly QueuedMessage[] },
+  Handled
+> = {
+  name: "the change of messages",
+  entry: "delivery.handling",
+  argumentsOf: ({ messages, ...request }) => ({
+    ...withFolderCommand(request),
+    queues: queuesOfAction[request.action],
+    arrivals: Object.fromEntries(messages.map(({ queueId, arrivalTime }) => [queueId, arrivalTime])),
+  }),
+  changes: true,
+  timeoutSeconds: 600,
+  shownFields: ["error"],
+};

@@ -8,7 +8,6 @@ import pwd
 import re
 import shutil
 import subprocess
-import sys
 import time
 from typing import Any, Dict, Iterator, List, NamedTuple, Set
 
@@ -160,7 +159,6 @@ def refusal_of(name: str, provided: Provided) -> str:
     return ""
 
 
-def main() -> None:
-    request = json.loads(sys.argv[1])
-    reasons = {unit: refusal_of(unit, Provided(**request["provided"])) for unit in request["units"]}
-    print(json.dumps([{"unit": unit, "reason": reason} for unit, reason in reasons.items() if reason]))
+def main(units: List[str], provided: Dict[str, Any]) -> object:
+    reasons = {unit: refusal_of(unit, Provided(**provided)) for unit in units}
+    return [{"unit": unit, "reason": reason} for unit, reason in reasons.items() if reason]

@@ -1,9 +1,5 @@
-"""Prints the certificates of the SMTP services as JSON. They are public, and no key is printed.
+"""Lists the certificates of the SMTP services. They are public, and no key is in the reply."""
 
-The arguments are the command that prints the folder of the configuration.
-"""
-
-import json
 import os
 import re
 import subprocess
@@ -61,5 +57,5 @@ def configuration_of(command: List[str]) -> Configuration:
         sys.exit(error.stderr.decode("utf-8", "replace"))
 
 
-def main() -> None:
-    print(json.dumps(certificates_of(configuration_of(sys.argv[1:]))))
+def main(find_folder: List[str]) -> object:
+    return certificates_of(configuration_of(find_folder))

@@ -1,14 +1,8 @@
-"""Holds, releases, retries or deletes messages that have been listed, and prints a `Handled` of queuedMessages.ts.
+"""Holds, releases, retries or deletes messages that have been listed. The reply is a `Handled` of queuedMessages.ts."""
 
-The arguments are the action, the queues in which it applies, the arrival times by queue id as JSON, and the command
-that prints the folder of the configuration.
-"""
-
-import json
 import os
 import re
 import subprocess
-import sys
 from typing import Dict, Iterator, List
 
 from pulumi_pacemaker.delivery import pinning
@@ -39,10 +33,9 @@ def retry(tools: Tools, batch: Dict[str, int], is_running: bool) -> Iterator[str
         yield name
 
 
-def main() -> None:
-    action, queues, arrivals = sys.argv[1], sys.argv[2].split(), json.loads(sys.argv[3])
+def main(action: str, queues: List[str], arrivals: Dict[str, int], find_folder: List[str]) -> object:
     done: List[str] = []
-    with tools_of(sys.argv[4:]) as tools:
+    with tools_of(find_folder) as tools:
         is_running = bool(daemons_of(tools.queue))
         reply = {"done": done, "runs": is_running}
         try:
@@ -55,4 +48,4 @@ def main() -> None:
             reply["error"] = error.stderr.decode("utf-8", "replace").strip().rpartition("\n")[2] or str(error)
         except OSError as error:
             reply["error"] = str(error)
-    print(json.dumps(reply))
+    return reply

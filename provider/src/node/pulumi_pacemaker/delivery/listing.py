@@ -1,12 +1,8 @@
-"""Prints the selected messages of a queue, each as a `QueuedMessage` of mail/queues/model/queuedMessages.ts.
-
-The arguments are a `Selection` as JSON, and the command that prints the folder of the configuration.
-"""
+"""Lists the selected messages of a queue, each as a `QueuedMessage` of queuedMessages.ts."""
 
 import functools
 import json
 import subprocess
-import sys
 import tempfile
 import time
 from typing import Any, Dict, Iterator, List, Optional
@@ -14,7 +10,7 @@ from typing import Any, Dict, Iterator, List, Optional
 from pulumi_pacemaker.base.findings import quotable
 from pulumi_pacemaker.base.limits import SCRATCH
 from pulumi_pacemaker.delivery import pinning
-from pulumi_pacemaker.delivery.tools import Tools, print_packed, tools_of
+from pulumi_pacemaker.delivery.tools import Tools, pack, tools_of
 
 MOST_CONTENT_BYTES = 1 << 20
 
@@ -81,12 +77,11 @@ def content_of(tools: Tools, message: Json) -> Json:
     return {}
 
 
-def main() -> None:
-    selection = json.loads(sys.argv[1])
-    with tools_of(sys.argv[2:]) as tools:
+def main(selection: Dict[str, Any], find_folder: List[str]) -> str:
+    with tools_of(find_folder) as tools:
         # A message that moves meanwhile is listed twice.
         found = {one["queueId"]: one for one in messages_in(tools) if is_selected(one, selection)}
         messages = list(found.values())
         if selection.get("withContent"):
             messages = [dict(one, **content) for one in messages for content in [content_of(tools, one)] if content]
-    print_packed(messages)
+    return pack(messages)

@@ -1,15 +1,9 @@
-"""Prints a `DeliveryReport` of mail/intake/model/delivery.ts as JSON.
-
-The arguments are the id of the Postfix resource, the seconds after which mail counts as waiting, and the command that
-prints the folder of the configuration.
-"""
+"""Makes a `DeliveryReport` of delivery.ts. Mail counts as waiting after `patience` seconds."""
 
 import heapq
-import json
 import os
 import re
 import subprocess
-import sys
 import time
 from typing import Any, Dict, List, Optional, Tuple
 
@@ -110,16 +104,15 @@ def is_passive(survey: Survey) -> bool:
     return all("/pulumi-pacemaker-drain" in read_text(f"/proc/{one.parent}/cgroup") for one in survey.daemons[:1])
 
 
-def main() -> None:
-    service, patience, *command = sys.argv[1:]
-    configuration = configuration_of(command)
+def main(service: str, patience: float, find_folder: List[str]) -> object:
+    configuration = configuration_of(find_folder)
     report: Dict[str, object] = {"certificates": certificates_of(configuration)}
     if os.access(os.path.join(configuration.settings["queue_directory"], "deferred"), os.R_OK):
-        survey = Survey(configuration, float(patience))
+        survey = Survey(configuration, patience)
         stall = next(survey.stalls(), None)
         report["queue"] = {
             "waiting": waiting_mail(configuration.settings, is_passive(survey)),
             "stall": stall and describe(stall),
         }
         report["pauseTable"] = abandoned_pause(service)
-    print(json.dumps(report))
+    return report

@@ -1,4 +1,4 @@
-"""Runs Postfix's queue tools on any node, and prints a long reply in a form that ssh's output limit allows."""
+"""Runs Postfix's queue tools on any node, and packs a long reply into a form that ssh's output limit allows."""
 
 import base64
 import contextlib
@@ -52,9 +52,9 @@ def tools_of(command: List[str]) -> Iterator[Tools]:
         sys.exit(error.stderr.decode("utf-8", "replace"))
 
 
-def print_packed(reply: object) -> None:
+def pack(reply: object) -> str:
     """`unpack` in mail/queues/queuedMessages.ts reads this."""
     packed = base64.b64encode(zlib.compress(json.dumps(reply).encode(), 3)).decode()
     if len(packed) > MOST_BYTES:
         sys.exit("too many messages are selected. Select a part of them, for example with --older-than")
-    print(json.dumps(packed))
+    return packed

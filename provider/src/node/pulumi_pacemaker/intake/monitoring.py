@@ -1,11 +1,10 @@
 """The intake test for monitoring. It adds what Postfix's log says of real clients, and needs no proof."""
 
-import json
 import os
 import subprocess
 import sys
 import time
-from typing import List
+from typing import Any, List
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.findings import quotable
@@ -83,12 +82,12 @@ class Review(Examination):
         return {**refusing("clients", [defect]), "seconds": round(faults[-1].time - faults[0].time)}
 
 
-def main() -> None:
-    """The arguments are a Request as JSON, and the command that prints the folder of the configuration."""
+def main(find_folder: List[str], **fields: Any) -> object:
+    """`find_folder` is the command that prints the folder of the configuration."""
     os.environ["PATH"] = "/usr/sbin:/usr/bin:/sbin:/bin"
-    request = Request(**json.loads(sys.argv[1]))
+    request = Request(**fields)
     try:
-        result = Review(request, make_plan(request, output_of(*sys.argv[2:])[-1], Cache())).result()
+        result = Review(request, make_plan(request, output_of(*find_folder)[-1], Cache())).result()
     except subprocess.CalledProcessError as error:
         # Without its configuration, only a Postfix that does not even greet has a verdict.
         greeting = Review(request._replace(needs_mail=False), plan_of_port(request.port))
@@ -96,4 +95,4 @@ def main() -> None:
         if result.get("outcome") not in FAILURES:
             sys.exit(error.stderr.decode("utf-8", "replace"))
     defects = [one._asdict() for one in result.pop("defects", [])]
-    print(json.dumps({**result, "defects": defects} if defects else result))
+    return {**result, "defects": defects} if defects else result

@@ -4,11 +4,9 @@ A proxy answers for addresses that it does not have, as the network of a cloud d
 """
 
 import ipaddress
-import json
 import os
 import select
 import socket
-import sys
 import time
 from typing import Dict, Iterable, Iterator, List, Set, Tuple
 
@@ -104,6 +102,5 @@ def macs_of(tables: Tables) -> List[str]:
     return [mac_text(link.mac) for link in tables.links.values() if link.mac]
 
 
-def main() -> None:
-    request = json.loads(sys.argv[1])
-    print(json.dumps(find_claims(kernel.read_tables(), request["nics"], request["floating"], request["macs"])))
+def main(nics: Dict[str, str], floating: List[str], macs: List[str]) -> object:
+    return find_claims(kernel.read_tables(), nics, floating, macs)

@@ -1,10 +1,9 @@
 """Tests the network of this node once, for monitoring. mail/intake/model/network.ts describes the request and the result."""
 
-import json
 import os
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from typing import Any
 
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.network import claims, kernel
@@ -27,8 +26,8 @@ def listen(sensor: Sensor) -> None:
         sensor.next_round()
 
 
-def main() -> None:
-    request = json.loads(sys.argv[1])
+def main(**request: Any) -> object:
+    """`SurveyRequest` in mail/intake/model/network.ts describes the fields."""
     scope = Scope(**request["scope"])
     sensor = Sensor(kernel.read_tables(), Allowance(MOST_FRAMES), len(ROUND_SECONDS), len(ROUND_SECONDS))
     sensor.update(scope, [report_from(one) for one in request.get("peers", [])])
@@ -48,4 +47,4 @@ def main() -> None:
         ip: one._replace(witnesses=hosts.get(one.interface, [])[: 2 * MOST_WITNESSES]) for ip, one in report.items()
     }
     macs = claims.macs_of(sensor.tables)
-    print(json.dumps({"report": fields_of(report), "held": held, "macs": macs, "claimants": claimants}))
+    return {"report": fields_of(report), "held": held, "macs": macs, "claimants": claimants}

@@ -1,14 +1,9 @@
-"""Tries the next hops now, and prints a list of `HopTrial` of mail/intake/model/nextHops.ts as JSON, or null without the rights.
+"""Tries the next hops now. The reply is a list of `HopTrial` of nextHops.ts, or null without the rights."""
 
-The arguments are the floating addresses with commas, and the command that prints the folder of the configuration.
-"""
-
-import json
 import math
 import os
-import sys
 import time
-from typing import Dict
+from typing import Dict, List
 
 from pulumi_pacemaker.base.owners import output_of
 from pulumi_pacemaker.nexthop.pacing import Result, can_try, try_next_hops
@@ -25,8 +20,7 @@ def describe(result: Result) -> Dict[str, object]:
     }
 
 
-def main() -> None:
+def main(floating: List[str], find_folder: List[str]) -> object:
     os.environ["PATH"] = "/usr/sbin:/usr/bin:/sbin:/bin"
-    floating, *command = sys.argv[1:]
-    results = try_next_hops(output_of(*command)[-1], floating.split(","), 0) if can_try() else None
-    print(json.dumps(results and list(map(describe, results))))
+    results = try_next_hops(output_of(*find_folder)[-1], floating, 0) if can_try() else None
+    return results and list(map(describe, results))

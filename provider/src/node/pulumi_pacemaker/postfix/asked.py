@@ -1,12 +1,8 @@
-"""Prints every server of the given services as AskedServer (cli/adopt/postfix/server.ts). It reads nothing on the node.
-
-Arguments, as JSON: the services, and the names of Postfix's own parameters.
-"""
+"""Lists every server of the given services as AskedServer (cli/adopt/postfix/server.ts). It reads nothing on the node."""
 
 import json
 import re
-import sys
-from typing import Dict, Iterator
+from typing import Dict, Iterator, List
 
 from pulumi_pacemaker.postfix.configuration import Configuration, Service
 from pulumi_pacemaker.postfix.servers import Server, delivery_servers, is_own_service, servers_of, sockets_of
@@ -33,8 +29,8 @@ def asked_by(service: Service, configuration: Configuration) -> Iterator[Dict[st
             yield {"endpoint": server.endpoint, "user": user, "sockets": sockets if is_local else []}
 
 
-def main() -> None:
-    services = [Service(**fields) for fields in json.loads(sys.argv[1])]
-    configuration = Configuration(services[0].settings, services, set(json.loads(sys.argv[2])))
+def main(services_json: str, built_in: List[str]) -> object:
+    services = [Service(**fields) for fields in json.loads(services_json)]
+    configuration = Configuration(services[0].settings, services, set(built_in))
     asked = [server for service in services for server in asked_by(service, configuration)]
-    print(json.dumps(list({json.dumps(server): server for server in asked}.values())))
+    return list({json.dumps(server): server for server in asked}.values())

@@ -1,9 +1,7 @@
 """Finds the content filters that queued messages still have to pass. Postfix writes the filter into the queue file."""
 
-import json
 import os
-import sys
-from typing import Iterator, Set, Tuple
+from typing import Iterator, List, Set, Tuple
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.postfix.instance import folder_of, setting
@@ -32,8 +30,8 @@ def queued_filters(directory: str) -> Set[str]:
     return {os.fsdecode(data) for kind, data in records if kind == b"L" and data}
 
 
-def main() -> None:
-    """Prints the filters in the queue of the given unit's Postfix."""
+def main(unit: str) -> List[str]:
+    """Returns the filters in the queue of the given unit's Postfix."""
     cache = Cache()
-    folder = folder_of(sys.argv[1], cache)
-    print(json.dumps(sorted(queued_filters(setting(folder, "queue_directory", cache)) if folder else [])))
+    folder = folder_of(unit, cache)
+    return sorted(queued_filters(setting(folder, "queue_directory", cache)) if folder else [])

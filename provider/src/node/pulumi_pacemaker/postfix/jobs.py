@@ -1,15 +1,13 @@
-"""Prints the jobs of cron and of systemd's timers that name the given files, as Job (cli/adopt/postfix/server.ts).
+"""Lists the jobs of cron and of systemd's timers that name the given files, as Job (cli/adopt/postfix/server.ts).
 
-The argument is a JSON list of paths. No text of a job is printed, because it may have a password.
+The reply has no text of a job, because that may have a password.
 """
 
 import contextlib
 import glob
 import itertools
-import json
 import os
 import re
-import sys
 from typing import Dict, Iterator, List, NamedTuple
 
 from pulumi_pacemaker.base.opening import NO_USERS, Users, open_regular
@@ -86,5 +84,5 @@ def find_jobs(paths: List[str]) -> Iterator[Dict[str, object]]:
                 yield {"path": path, "job": job, "isWriter": writes(file, text)}
 
 
-def main() -> None:
-    print(json.dumps(list(find_jobs(json.loads(sys.argv[1])))))
+def main(paths: List[str]) -> object:
+    return list(find_jobs(paths))

@@ -1,8 +1,7 @@
-"""Prints a node's PostfixSetup (mail/comparison/model/sync.ts) as JSON. Of a file it prints only digests and a certificate."""
+"""Reads a node's PostfixSetup (mail/comparison/model/sync.ts). Of a file it returns only digests and a certificate."""
 
 import contextlib
 import glob
-import json
 import os
 import re
 import socket
@@ -117,10 +116,10 @@ def read_setup(request: Dict[str, Any], scratch: str) -> Dict[str, object]:
     }
 
 
-def main() -> None:
+def main(**request: Any) -> object:
     try:
         with tempfile.TemporaryDirectory() as scratch:
-            print(json.dumps(read_setup(json.loads(sys.argv[1]), scratch)))
+            return read_setup(request, scratch)
     except subprocess.CalledProcessError as error:
         # The warnings before the last line may quote a value.
         sys.exit(os.fsdecode(error.stderr).strip().rpartition("\n")[2] or str(error))

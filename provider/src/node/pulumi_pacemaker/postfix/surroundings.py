@@ -1,8 +1,6 @@
 """Finds what a configuration depends on outside of Postfix. The comparison of nodes and adopt both use this."""
 
-import json
 import socket
-import sys
 from typing import Dict, List
 
 from pulumi_pacemaker.postfix.accounts import find_accounts, find_mailbox_owners
@@ -22,10 +20,10 @@ def find_surroundings(routing: Routing, own_names: List[str]) -> Dict[str, objec
     }
 
 
-def main() -> None:
-    """Prints them for adopt, which carries the sources of the tables. Postfix 2.10 has these options of postconf."""
-    settings = assignments(postconf(sys.argv[1], "-x", "-o", "mynetworks="))
-    routing = Routing(settings, postconf(sys.argv[1], "-M", "-o", "mynetworks="), {}, {})
+def main(folder: str) -> object:
+    """Returns them for adopt, which carries the sources of the tables. Postfix 2.10 has these options of postconf."""
+    settings = assignments(postconf(folder, "-x", "-o", "mynetworks="))
+    routing = Routing(settings, postconf(folder, "-M", "-o", "mynetworks="), {}, {})
     owners = find_mailbox_owners(routing)
     names = [socket.gethostname(), settings.get("myhostname", "")]
-    print(json.dumps({**find_surroundings(routing, names), "mailboxOwners": owners}))
+    return {**find_surroundings(routing, names), "mailboxOwners": owners}

@@ -1,21 +1,15 @@
-"""Reads a server's Postfix for "adopt --postfix", and prints the result as JSON. cli/adopt/postfix/server.ts has its types.
-
-settings FILE    the parameters, the services, and the servers that listen on this machine. Only Debian has FILE.
-files REQUEST    the files at the `paths` of a JSON object, with the content of those that are within its limits for
-                 `each` file and in `total`, in bytes. Its `namedBy` has the authors of the file that names them.
+"""Reads a server's Postfix for "adopt --postfix". cli/adopt/postfix/server.ts has the types of the replies.
 
 It writes nothing. The warnings of postconf are not passed on, because they quote values.
 """
 
 import base64
 import grp
-import json
 import os
 import pwd
 import re
 import stat
 import subprocess
-import sys
 from pathlib import PurePosixPath
 from typing import Dict, List, NamedTuple, Optional, Tuple
 
@@ -174,10 +168,11 @@ def files(paths: List[str], named_by: Users, each: int, total: int) -> List[Dict
     return results
 
 
-def main() -> None:
-    action, argument = sys.argv[1:]
-    if action == "settings":
-        print(json.dumps({"isDebian": os.path.exists(argument), **settings()}))
-    else:
-        request = json.loads(argument)
-        print(json.dumps(files(request["paths"], frozenset(request["namedBy"]), request["each"], request["total"])))
+def survey_settings(debian_file: str) -> object:
+    """Returns the parameters, the services, and the servers that listen on this machine."""
+    return {"isDebian": os.path.exists(debian_file), **settings()}
+
+
+def survey_files(paths: List[str], named_by: List[str], each: int, total: int) -> object:
+    """`each` and `total` limit the content, in bytes. `named_by` has the authors of the file that names the paths."""
+    return files(paths, frozenset(named_by), each, total)

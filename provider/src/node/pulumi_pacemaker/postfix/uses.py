@@ -1,8 +1,7 @@
-"""Prints the servers of the given services as ServerUse (mail/lint/uses.ts). It reads nothing on the node."""
+"""Lists the servers of the given services as ServerUse (mail/lint/uses.ts). It reads nothing on the node."""
 
 import json
 import os
-import sys
 from typing import Dict, Iterator, List, Tuple
 
 from pulumi_pacemaker.postfix.configuration import Configuration, Service, label
@@ -46,8 +45,8 @@ def uses_of(service: Service, configuration: Configuration) -> Iterator[Dict[str
                 yield {"role": role, "setting": setting, "endpoint": endpoint}
 
 
-def main() -> None:
-    services = [Service(**fields) for fields in json.loads(sys.argv[1])]
+def main(services_json: str) -> object:
+    services = [Service(**fields) for fields in json.loads(services_json)]
     configuration = Configuration(services[0].settings, services, set())
     uses = [use for service in services for use in uses_of(service, configuration)]
-    print(json.dumps([use for index, use in enumerate(uses) if use not in uses[:index]]))
+    return [use for index, use in enumerate(uses) if use not in uses[:index]]

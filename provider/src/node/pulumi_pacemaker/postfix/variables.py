@@ -1,10 +1,9 @@
 """Finds the references to variables that nothing defines. Postfix expands them to nothing, and does not complain.
 
-With FOLDER, it prints them as JSON. With FOLDER COPY SECRET..., it fails if the copy has one that the folder lacks.
+With the arguments FOLDER COPY SECRET..., it fails if the copy has one that the folder lacks.
 A SECRET is a parameter or a service whose value may have a password, of which the variable would be a part.
 """
 
-import json
 import os
 import re
 import subprocess
@@ -62,12 +61,12 @@ def describe(reference: Reference, is_secret: bool) -> str:
     )
 
 
+def list_references(folder: str) -> object:
+    return [reference._asdict() for reference in find_references(folder)]
+
+
 def main() -> None:
-    folder, *rest = sys.argv[1:]
-    if not rest:
-        print(json.dumps([reference._asdict() for reference in find_references(folder)]))
-        return
-    copy, *secret = rest
+    folder, copy, *secret = sys.argv[1:]
     found = find_references(copy)
     # What a node runs with already must not block other changes.
     before = find_references(folder) if found else []

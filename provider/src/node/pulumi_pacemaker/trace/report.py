@@ -1,7 +1,4 @@
-"""Prints the messages that a query finds on this node as NodeTrace (cli/trace/model.ts).
-
-Arguments: the instance of Postfix, the time limit in seconds, and the fields of a Query as JSON.
-"""
+"""Returns the messages that a query finds on this node as NodeTrace (cli/trace/model.ts)."""
 
 import contextlib
 import json
@@ -10,7 +7,7 @@ import shutil
 import subprocess
 import sys
 import time
-from typing import Dict, Iterator, List, Optional, Set
+from typing import Any, Dict, Iterator, List, Optional, Set
 
 from pulumi_pacemaker.base.library import shell_library
 from pulumi_pacemaker.base.limits import scaled
@@ -151,8 +148,7 @@ def trace(
     }
 
 
-def main() -> None:
-    instance, seconds, fields = sys.argv[1:]
+def main(instance: str, seconds: float, query: Dict[str, Any]) -> object:
     if os.geteuid() != 0:
         # journalctl would show another user an empty journal.
         sys.exit(f"only root can read all logs and queues. Let this user run {sys.executable} -I - with sudo")
@@ -163,4 +159,4 @@ def main() -> None:
     logs = [own] if own.startswith("/") and not own.startswith("/dev/") else []
     logs += [path for path in SYSLOG_FILES if path != own]
     journal = journal_matches(facility_of(settings), settings["mail_owner"]) if shutil.which("journalctl") else None
-    print(json.dumps(trace(settings, logs, journal, Query(**json.loads(fields)), float(seconds))))
+    return trace(settings, logs, journal, Query(**query), seconds)

@@ -1,12 +1,8 @@
-"""Asks a copy of the node's Postfix about its policy, and prints a `PolicyReport` of mail/configuration/model/policy.ts as JSON.
-
-The arguments are "relaying" or "expectations", the id of the service, and the command that prints the folder.
-"""
+"""Asks a copy of the node's Postfix about its policy. The reply is a `PolicyReport` of policy.ts."""
 
 import glob
 import json
 import os
-import sys
 from typing import Dict, List
 
 from pulumi_pacemaker.base.opening import read_regular
@@ -40,10 +36,9 @@ def report(question: str, service: str, folder: str) -> Dict[str, object]:
     return {"faults": [f"{one.subject}, but {one.lines[0][1:]}" for one in found if one.kind == "broken-expectation"]}
 
 
-def main() -> None:
+def main(question: str, service: str, find_folder: List[str]) -> object:
     os.environ["PATH"] = "/usr/sbin:/usr/bin:/sbin:/bin"
-    question, service, *command = sys.argv[1:]
     try:
-        print(json.dumps(report(question, service, output_of(*command)[-1])))
+        return report(question, service, output_of(*find_folder)[-1])
     except (OSError, ValueError) as error:
-        print(json.dumps({"faults": [], "error": str(error) or "Postfix has not answered in time"}))
+        return {"faults": [], "error": str(error) or "Postfix has not answered in time"}

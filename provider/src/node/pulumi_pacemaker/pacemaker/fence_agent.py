@@ -1,7 +1,6 @@
 """Runs an action of a fence agent that switches nothing. The options go to its standard input, as with Pacemaker."""
 
 import contextlib
-import json
 import os
 import signal
 import subprocess
@@ -23,8 +22,7 @@ def environment_of_pacemaker() -> Dict[str, str]:
         return {**os.environ, "PATH": "/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/sbin:/usr/local/bin"}
 
 
-def main(text: str) -> None:
-    request = json.loads(text)
+def main(path: str, options: str, seconds: float) -> object:
     environment = environment_of_pacemaker()
     # Pacemaker sets these after its start. With PCMK_service, an agent turns off its own time limits of a few seconds.
     environment.update(PCMK_service="pacemaker-fenced", LC_ALL="C")
@@ -34,7 +32,7 @@ def main(text: str) -> None:
     # A child of the agent could keep a pipe open after the agent has ended.
     with tempfile.TemporaryFile() as output:
         agent = subprocess.Popen(
-            [request["path"]],
+            [path],
             stdin=subprocess.PIPE,
             stdout=output,
             stderr=output,
@@ -42,11 +40,11 @@ def main(text: str) -> None:
             start_new_session=True,
         )
         try:
-            agent.communicate(request["input"].encode(), request["seconds"])
+            agent.communicate(options.encode(), seconds)
             code = agent.returncode
         except subprocess.TimeoutExpired:
             with contextlib.suppress(OSError):
                 os.killpg(agent.pid, signal.SIGKILL)
         output.seek(0)
         said = output.read().decode(errors="replace")
-    print(json.dumps({"code": code, "output": said, "isRoot": os.geteuid() == 0}))
+    return {"code": code, "output": said, "isRoot": os.geteuid() == 0}

@@ -1,20 +1,19 @@
-# Tests the paths between this machine and the others. All machines run it at the same time. The argument is JSON:
-# "udp" lists [source, destination, port, is_outgoing], and "tcp" lists [destination, port]. It prints JSON with the
-# indexes of the incoming UDP paths and of the TCP paths that are blocked. An optional "timeoutFactor" multiplies the
-# time limits.
-import json
+"""Tests the paths between this machine and the others. All machines run it at the same time."""
+
 import select
 import socket
-import sys
 import threading
 import time
 from typing import Dict, List, Set, Tuple
 
-LIMIT_SECONDS = 8.0
+from pulumi_pacemaker.base.limits import FACTOR
+
+LIMIT_SECONDS = 8 * FACTOR
 # A machine that has heard all others goes on sending for this long, because the last of them has only just started.
-LINGER_SECONDS = 0.3
+LINGER_SECONDS = 0.3 * FACTOR
 PAUSE_SECONDS = 0.05
 
+# The source, the destination, the port, and whether this machine is the source.
 Path = Tuple[str, str, int, bool]
 
 
@@ -36,13 +35,13 @@ def send(path: Path) -> None:
         pass  # The receiver reports the path.
 
 
-def find_blocked_udp(paths: List[Path], factor: float) -> List[int]:
+def find_blocked_udp(paths: List[Path]) -> List[int]:
     awaited: Dict[int, bytes] = {index: payload_of(path) for index, path in enumerate(paths) if not path[3]}
     # A raw socket gets what the firewall has let in, even if corosync has the port.
     listeners = [
         socket.socket(family, socket.SOCK_RAW, socket.IPPROTO_UDP) for family in {family_of(path[0]) for path in paths}
     ]
-    deadline = time.monotonic() + (LIMIT_SECONDS * factor if paths else 0)
+    deadline = time.monotonic() + (LIMIT_SECONDS if paths else 0)
     while time.monotonic() < deadline:
         for path in paths:
             if path[3]:
@@ -53,18 +52,17 @@ def find_blocked_udp(paths: List[Path], factor: float) -> List[int]:
                 packet = listener.recv(2048)
                 awaited = {i: text for i, text in awaited.items() if text not in packet}
         if not awaited:
-            deadline = min(deadline, time.monotonic() + LINGER_SECONDS * factor)
+            deadline = min(deadline, time.monotonic() + LINGER_SECONDS)
     return sorted(awaited)
 
 
-def main() -> None:
-    request = json.loads(sys.argv[1])
-    factor = request.get("timeoutFactor", 1)
+def main(udp: List[Path], tcp: List[Tuple[str, int]]) -> object:
+    """Returns the indexes of the incoming UDP paths and of the TCP destinations that are blocked."""
     blocked_tcp: Set[int] = set()
 
     def connect(index: int, address: str, port: int) -> None:
         try:
-            socket.create_connection((address, port), LIMIT_SECONDS * factor).close()
+            socket.create_connection((address, port), LIMIT_SECONDS).close()
         except ConnectionRefusedError:
             pass  # The machine answers, and the service is not installed yet.
         except OSError:
@@ -72,14 +70,11 @@ def main() -> None:
 
     threads = [
         threading.Thread(target=connect, args=(index, address, port))
-        for index, (address, port) in enumerate(request["tcp"])
+        for index, (address, port) in enumerate(tcp)
     ]
     for thread in threads:
         thread.start()
-    blocked_udp = find_blocked_udp(request["udp"], factor)
+    blocked_udp = find_blocked_udp(udp)
     for thread in threads:
         thread.join()
-    print(json.dumps({"udp": blocked_udp, "tcp": sorted(blocked_tcp)}))
-
-
-main()
+    return {"udp": blocked_udp, "tcp": sorted(blocked_tcp)}

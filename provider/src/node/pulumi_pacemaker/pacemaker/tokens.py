@@ -1,11 +1,11 @@
-# Replaces the tokens of pcs on one node. The argument is pcsd's folder. stdin is JSON: "tokens" has the new token of
-# each node, "node" is the name of this one, and "removed" lists the nodes to forget. It adds no login that the node
-# did not have.
+"""Replaces the tokens of pcs on one node. It adds no login that the node did not have."""
+
 import json
 import os
-import sys
 import time
-from typing import Any
+from typing import Any, Dict, List
+
+PCSD_FOLDER = "/var/lib/pcsd"
 
 
 def read(path: str) -> Any:
@@ -24,27 +24,23 @@ def write(path: str, content: object) -> None:
     os.replace(path + ".pulumi-new", path)
 
 
-def main() -> None:
+def main(node: str, tokens: Dict[str, str], removed: List[str]) -> None:
+    """`tokens` has the new token of each node, `node` is the name of this one, and `removed` are those to forget."""
     os.umask(0o077)
-    request = json.load(sys.stdin)
-    tokens = request["tokens"]
 
-    accepted_path = os.path.join(sys.argv[1], "pcs_users.conf")
+    accepted_path = os.path.join(PCSD_FOLDER, "pcs_users.conf")
     if read(accepted_path):
         created = time.strftime("%Y-%m-%d %H:%M:%S %z")
-        write(accepted_path, [{"username": "hacluster", "token": tokens[request["node"]], "creation_date": created}])
+        write(accepted_path, [{"username": "hacluster", "token": tokens[node], "creation_date": created}])
 
-    known_path = os.path.join(sys.argv[1], "known-hosts")
+    known_path = os.path.join(PCSD_FOLDER, "known-hosts")
     known = read(known_path)
     if known:
         known["known_hosts"] = {
             name: {**host, "token": tokens.get(name, host["token"])}
             for name, host in known["known_hosts"].items()
-            if name not in request["removed"]
+            if name not in removed
         }
         # pcsd spreads the file with the highest version among the nodes.
         known["data_version"] += 1
         write(known_path, known)
-
-
-main()
