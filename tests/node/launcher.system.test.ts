@@ -5,7 +5,7 @@ import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync, 
 import { dirname, join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { eventually } from "../../harness/cluster/wait";
-import { agentFiles, packagePath, withSource } from "../../provider/src/mail/agents/files";
+import { agentFiles, packagePath, withSource } from "../../provider/src/resources/agents/files";
 import { needsPython36, rhel8Node } from "./node";
 
 const ids = { check: "smtp_check", service: "smtp_service" };

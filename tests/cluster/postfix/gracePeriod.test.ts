@@ -10,7 +10,7 @@ import { startSendingPostfix } from "../../../harness/delivery/sendingPostfix";
 import { deliveryInputs, recipient } from "../../../harness/delivery/stack";
 import { awaitIdle, makeSticky, restore } from "../../../harness/intake/stack";
 import { missingAfter, relayHost, startRelay } from "../../../harness/mail/relay";
-import { packagePath } from "../../../provider/src/mail/agents/files";
+import { packagePath } from "../../../provider/src/resources/agents/files";
 import { addClientIp6 } from "../examples/client";
 import { installFirewall } from "../formation/firewallPackages";
 import {

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { inspectFilesOnAllNodes } from "../../../provider/src/engine/files/inspect";
 import type { NodeRollout } from "../../../provider/src/engine/files/nodeRollout";
 import { runCensored } from "../../../provider/src/engine/files/script";
-import { temporarySettings } from "../../../provider/src/mail/configuration/model/temporarySettings";
+import { temporarySettings } from "../../../provider/src/pacemaker/marks/temporarySettings";
 import { PacemakerError } from "../../../provider/src/common/errors";
 import {
   filesLifecycle,

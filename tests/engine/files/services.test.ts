@@ -7,7 +7,7 @@ import {
   type ServiceSample,
 } from "../../../provider/src/pacemaker/model/nodeServices";
 import { parseStatus } from "../../../provider/src/pacemaker/model/status";
-import { agentFiles } from "../../../provider/src/mail/agents/files";
+import { agentFiles } from "../../../provider/src/resources/agents/files";
 import { spoolNodeFiles } from "../../../provider/src/mail/spool/model/nodeFiles";
 import { resourceTypes } from "../../../provider/src/registry";
 import { startRun } from "../../support/deployment";

@@ -9,7 +9,7 @@ import { existsInCluster, selectObjects, findUnknownIds } from "./select";
 import { findSmtpStacks } from "./stack";
 import type { Observation } from "../../pacemaker/cib/observation";
 import { dropInPath } from "../../resources/systemd/crashReport/dropIn";
-import { listDropIns, findNodesWithOutdatedAgent } from "../../mail/agents/installedFiles";
+import { listDropIns, findNodesWithOutdatedAgent } from "../../resources/agents/installedFiles";
 import type { Operation, DryRunResult } from "../../engine/preview/operation";
 import { findSystemdUnitName } from "../../mail/queues/strandedMail";
 import { connectToAllHosts } from "../../pacemaker/nodes/nodeSet";

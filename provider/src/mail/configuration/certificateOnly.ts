@@ -7,7 +7,7 @@ import { planFiles } from "../../pacemaker/plan/files";
 import { postfixFilePaths } from "./model/desiredFiles";
 import { withRecordsOf } from "./model/formerSettings";
 import { editMainCf, parseMainCf } from "./model/mainCf";
-import { withoutTemporarySettings } from "./model/temporarySettings";
+import { withoutTemporarySettings } from "../../pacemaker/marks/temporarySettings";
 import type { DeclaredFiles } from "../../resources/files/rolloutPlan";
 
 const contentInputs = ["main", "master", "maps", "files"];

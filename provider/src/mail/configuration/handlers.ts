@@ -45,7 +45,7 @@ import {
 } from "./model/desiredFiles";
 import { compareTablesCommand } from "./model/maps";
 import { redirectParameters } from "./model/tableRedirects";
-import { temporarySettings } from "./model/temporarySettings";
+import { temporarySettings } from "../../pacemaker/marks/temporarySettings";
 import { deleteDroppedFiles } from "./droppedFiles";
 import { withMailChanges } from "./mailChanges";
 import { recordPartlyKnownFiles } from "./plannedPostfix";

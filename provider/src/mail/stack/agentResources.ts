@@ -12,7 +12,7 @@ import {
   startHookFiles,
   type AgentIds,
   type DrainSettings,
-} from "../agents/files";
+} from "../../resources/agents/files";
 import { Clone, type CloneArgs } from "../../resources/clone/clone";
 import type { ConnectionArgs } from "../../engine/sdk/connection";
 import type { FloatingIp } from "../../resources/floatingIp/floatingIp";

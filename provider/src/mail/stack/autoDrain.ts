@@ -5,7 +5,7 @@ import { networkAgents } from "../../pacemaker/model/networkMembers";
 import { drainInputs, drainMeta } from "../../pacemaker/model/stackAgents";
 import { chooseDrainServices, type DrainChoice } from "../queues/model/drainServices";
 import { drainUnit, postfixInstanceOfUnit } from "../model/instance";
-import type { DrainSettings } from "../agents/files";
+import type { DrainSettings } from "../../resources/agents/files";
 import { automaticDrainPreamble } from "../queues/model/drain";
 import { filelessAgents } from "../queues/model/drainHandicaps";
 import { deriveFromReferences } from "../../engine/sdk/reference";

@@ -5,7 +5,7 @@ import { copyFolder, type ForeignFiles } from "../../engine/files/copies";
 import type { FilesNode } from "../../engine/files/inspect";
 import { contentDigest, digestOf, isPackageFile, type DesiredFile } from "../../pacemaker/model/files";
 import type { DesiredFiles } from "../../pacemaker/plan/files";
-import { withoutTemporarySettings } from "../../mail/configuration/model/temporarySettings";
+import { withoutTemporarySettings } from "../../pacemaker/marks/temporarySettings";
 
 /** What a resource declares. The files in `look.texts` are edited in place, so only a part of them is declared. */
 interface Declaration {

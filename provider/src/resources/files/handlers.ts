@@ -8,8 +8,8 @@ import { filesLifecycle, limitRolloutDisruption, removeFiles, type DeclaredFiles
 import { id, connection, flag } from "../../engine/lifecycle/schema";
 import { checkPlaceholders, command, fileMap, folderList } from "./schema";
 import type { ClusterSession } from "../../engine/session/clusterSession";
-import { isLauncher, packageOfLauncher, reprobedIds, withSource } from "../../mail/agents/files";
-import { findInheritedLaunchers, removeFormerLibraries, reprobesOn } from "../../mail/agents/upgrade";
+import { isLauncher, packageOfLauncher, reprobedIds, withSource } from "../agents/files";
+import { findInheritedLaunchers, removeFormerLibraries, reprobesOn } from "../agents/upgrade";
 import { recordPartlyKnownFiles } from "../../mail/configuration/plannedPostfix";
 import { describeKeptFiles, reportingLeftovers, type Leftovers } from "./leftovers";
 import { isProperties, type Properties } from "../../engine/manifest/inputs";

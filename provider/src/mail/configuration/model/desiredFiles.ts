@@ -9,7 +9,7 @@ import { editMainCfUndoably, editMasterCfUndoably } from "./formerSettings";
 import { editMainCf, parseMainCf } from "./mainCf";
 import { editMasterCf, parseMasterCf } from "./masterCf";
 import { refusalTablePaths, refusalTables } from "./refusals";
-import { withoutTemporarySettings } from "./temporarySettings";
+import { withoutTemporarySettings } from "../../../pacemaker/marks/temporarySettings";
 import { builtTableExtensions, findTableTypes, type TableNode } from "./maps";
 import { normalizePem, textForPostfix } from "./declaredText";
 import { visitTextFiles, formatOfTableType } from "./textFormats";

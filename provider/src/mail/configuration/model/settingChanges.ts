@@ -4,7 +4,7 @@ import { collapseWhiteSpace } from "./logicalLines";
 import { parseMainCf } from "./mainCf";
 import { parseMasterCf } from "./masterCf";
 import { findHiddenParameters, isHiddenService, type Settings } from "./secretSettings";
-import { withoutTemporarySettings } from "./temporarySettings";
+import { withoutTemporarySettings } from "../../../pacemaker/marks/temporarySettings";
 
 export interface SettingTexts {
   readonly main: string;

@@ -7,7 +7,7 @@ import { contentDigest, type DesiredFile } from "../../pacemaker/model/files";
 import { ocfProviderName } from "../../pacemaker/model/healthCheck";
 import { stackAgentId } from "../../pacemaker/model/stackAgents";
 import { programOf } from "../../node/program";
-import { postfixInstanceOfUnit, postfixServiceNames } from "../model/instance";
+import { postfixInstanceOfUnit, postfixServiceNames } from "../../mail/model/instance";
 
 const agentFolder = `/usr/lib/ocf/resource.d/${ocfProviderName}`;
 const libraryFolder = `/usr/lib/ocf/lib/${ocfProviderName}`;
