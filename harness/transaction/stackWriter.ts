@@ -5,13 +5,13 @@ import type { Connection } from "../../provider/src/common/connection";
 import { PacemakerError } from "../../provider/src/common/errors";
 import type { Cib } from "../../provider/src/pacemaker/model/cib";
 import { addToGroup, createPrimitive, setMeta, type PcsCommand } from "../../provider/src/pacemaker/pcs/commands";
-import { resourceTypes } from "../../provider/src/registry";
+import { resourceTypes, service } from "../../provider/src/registry";
 import { Deployment } from "../../provider/src/engine/lifecycle/deployment";
 import { createPool } from "../../provider/src/ssh/pool";
 import type { Change, Verdict } from "./writers";
 
 const connection = JSON.parse(process.env.CONNECTION ?? "") as Connection;
-const cluster = new Deployment({ transport: createPool(), resourceTypes }).session(connection);
+const cluster = new Deployment({ transport: createPool(), resourceTypes, service }).session(connection);
 
 function commands(cib: Cib, change: Change): PcsCommand[] {
   const found = cib.primitives.get(change.resource);

@@ -4,10 +4,10 @@
  */
 import { withEncryptedSecrets } from "./engine/handlers/encryptedSecrets";
 import { createHandlers, type Handlers } from "./engine/handlers/handlers";
-import { resourceTypes } from "./registry";
+import { resourceTypes, service } from "./registry";
 import { startProviderDeployment } from "./engine/handlers/providerProcess";
 
-const deployment = startProviderDeployment(resourceTypes);
+const deployment = startProviderDeployment(resourceTypes, service);
 
 function handlersOf(name: string): Handlers {
   const type = resourceTypes.get(name)!;

@@ -1,4 +1,4 @@
-/** The table of all resource types. */
+/** Joins the generic code and mail: the table of all resource types, and the service that their handlers call. */
 import type { ResourceType } from "./engine/lifecycle/resourceType";
 import { floatingIp } from "./resources/floatingIp/handlers";
 import { primitive } from "./resources/primitive/handlers";
@@ -21,6 +21,9 @@ import { aclRole } from "./resources/settings/aclRoleHandlers";
 import { alert } from "./resources/settings/alertHandlers";
 import { tag } from "./resources/settings/tagHandlers";
 import { synchronizedFiles } from "./resources/files/handlers";
+import { withSpoolFencing, withSpools, withPostfixFiles, withPostfixUnits } from "./mail/service/resourceTypes";
+
+export { mail as service } from "./mail/service";
 
 export const resourceTypes: ReadonlyMap<string, ResourceType> = new Map(
   [
@@ -28,7 +31,7 @@ export const resourceTypes: ReadonlyMap<string, ResourceType> = new Map(
     alert,
     clone,
     cluster,
-    clusterProperties,
+    withSpoolFencing(clusterProperties),
     colocationConstraint,
     floatingIp,
     locationConstraint,
@@ -36,14 +39,14 @@ export const resourceTypes: ReadonlyMap<string, ResourceType> = new Map(
     operationDefaults,
     orderConstraint,
     postfixConfiguration,
-    primitive,
+    withSpools(primitive),
     replicatedDisk,
     resourceDefaults,
     resourceGroup,
     stonithDevice,
     stonithLevel,
-    synchronizedFiles,
-    systemdResource,
+    withPostfixFiles(synchronizedFiles),
+    withPostfixUnits(systemdResource),
     tag,
     ticketConstraint,
   ].map((type) => [type.name, type]),

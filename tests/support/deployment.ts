@@ -3,7 +3,7 @@ import type { OpenHost } from "../../provider/src/pacemaker/nodes/nodeSet";
 import type { Connection } from "../../provider/src/common/connection";
 import type { MessageSink } from "../../provider/src/common/reporter";
 import { createHandlers, type Handlers } from "../../provider/src/engine/handlers/handlers";
-import { resourceTypes } from "../../provider/src/registry";
+import { resourceTypes, service } from "../../provider/src/registry";
 import { ChangedResources } from "../../provider/src/engine/lifecycle/changedResources";
 import type { ClusterSession } from "../../provider/src/engine/session/clusterSession";
 import { Deployment } from "../../provider/src/engine/lifecycle/deployment";
@@ -17,7 +17,7 @@ let current = { open: pool.openHost, deployment: create(pool.openHost) };
 
 function create(openHost: OpenHost, sink?: MessageSink): Deployment {
   const transport = { ...pool, openHost };
-  return new Deployment({ transport, resourceTypes, sink });
+  return new Deployment({ transport, resourceTypes, service, sink });
 }
 
 /** Starts a new run, as a new provider process would: nothing of the previous run is remembered. */

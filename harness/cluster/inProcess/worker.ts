@@ -8,7 +8,7 @@ import * as pacemaker from "../../../provider/src";
 import { withEncryptedSecrets } from "../../../provider/src/engine/handlers/encryptedSecrets";
 import { createHandlers, type Handlers } from "../../../provider/src/engine/handlers/handlers";
 import { runPulumiCli } from "../../../provider/src/engine/pulumi/cli";
-import { resourceTypes } from "../../../provider/src/registry";
+import { resourceTypes, service } from "../../../provider/src/registry";
 import { Deployment } from "../../../provider/src/engine/lifecycle/deployment";
 import { createPool, type Transport } from "../../../provider/src/ssh/pool";
 import type { Command, Ports, Request } from "./index";
@@ -28,6 +28,7 @@ class Run {
     this.deployment = new Deployment({
       transport,
       resourceTypes,
+      service,
       engine: {
         cliArguments: () => command.args,
         isUpdating: () => command.args[0] !== "preview",

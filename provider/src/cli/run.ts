@@ -54,10 +54,20 @@ function formatHelp(names: readonly string[]): string {
 function createCli(given: Pool | undefined): Cli {
   const { createPool } = require("../ssh/pool") as typeof import("../ssh/pool");
   const { Deployment } = require("../engine/lifecycle/deployment") as typeof import("../engine/lifecycle/deployment");
-  const loadTypes = (): ResourceTypes => (require("../registry") as typeof import("../registry")).resourceTypes;
-  const resourceTypes: ResourceTypes = { get: (name) => loadTypes().get(name), values: () => loadTypes().values() };
+  const registry = (): typeof import("../registry") => require("../registry");
+  const resourceTypes: ResourceTypes = {
+    get: (name) => registry().resourceTypes.get(name),
+    values: () => registry().resourceTypes.values(),
+  };
   const pool = given ?? createPool();
-  return { pool, deployment: new Deployment({ transport: pool, resourceTypes }) };
+  const deployment = new Deployment({
+    transport: pool,
+    resourceTypes,
+    get service() {
+      return registry().service;
+    },
+  });
+  return { pool, deployment };
 }
 
 /** Runs a command line and returns its exit code. */

@@ -5,7 +5,7 @@ import { createHandlers, type Handlers } from "../../../provider/src/engine/hand
 import { encodeManifest, excerptFor } from "../../../provider/src/engine/manifest/codec";
 import type { Properties } from "../../../provider/src/engine/manifest/inputs";
 import { buildManifest, describeResource } from "../../../provider/src/engine/manifest/manifest";
-import { resourceTypes } from "../../../provider/src/registry";
+import { resourceTypes, service } from "../../../provider/src/registry";
 import { providerText } from "../../../provider/src/engine/sdk/providerText";
 import { Deployment } from "../../../provider/src/engine/lifecycle/deployment";
 import { kinds, type Declared, type Place } from "./program";
@@ -112,6 +112,7 @@ export class Command {
         readInSessions: () => undefined,
       },
       resourceTypes,
+      service,
       engine: {
         cliArguments: () => args,
         isUpdating: () => verb === "up" && !isPreview,

@@ -11,7 +11,6 @@ import type { Observation } from "../../pacemaker/cib/observation";
 import { dropInPath } from "../../resources/systemd/crashReport/dropIn";
 import { listDropIns, findNodesWithOutdatedAgent } from "../../resources/agents/installedFiles";
 import type { Operation, DryRunResult } from "../../engine/preview/operation";
-import { findSystemdUnitName } from "../../mail/queues/strandedMail";
 import { connectToAllHosts } from "../../pacemaker/nodes/nodeSet";
 import { arePortsOpen } from "../../engine/waits/serviceCheck";
 import { findDisablingResource, findCommonStartedNode } from "../../engine/waits/start";
@@ -22,7 +21,7 @@ import type { Connection } from "../../common/connection";
 import { parseCib, type Cib } from "../../pacemaker/model/cib";
 import { groupedMembers, hotStandbyAddresses } from "../../pacemaker/model/hotStandby";
 import { isDisabled } from "../../pacemaker/marks/staged";
-import { shortAgentName } from "../../pacemaker/model/unit";
+import { shortAgentName, findSystemdUnitName } from "../../pacemaker/model/unit";
 import { dryRun } from "../../engine/preview/dryRun";
 import { trustedHostKeys } from "../../ssh/knownKeys";
 import { quoteArgv } from "../../common/quote";
@@ -32,7 +31,7 @@ import { connectionOptions, findConnectionWithOrigin } from "../connection";
 import { checkOutFile, writeOutFile } from "../outFile";
 import { UsageError } from "../usage";
 import type { ClusterSession } from "../../engine/session/clusterSession";
-import { resourceTypes } from "../../registry";
+import { resourceTypes, service } from "../../registry";
 import { Deployment } from "../../engine/lifecycle/deployment";
 
 export const adoptCommand = defineCommand({
@@ -116,7 +115,7 @@ async function adopt(
     return Promise.resolve();
   };
   cli.pool.readInSessions();
-  const session = new Deployment({ transport: cli.pool, resourceTypes, sink }).session(connection);
+  const session = new Deployment({ transport: cli.pool, resourceTypes, service, sink }).session(connection);
   // Connect to all nodes up front, because many concurrent checks will query each of them.
   await Promise.all(connectToAllHosts(session));
   const observation = await observeShared(session);

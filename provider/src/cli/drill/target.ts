@@ -9,10 +9,10 @@ import { isFalse } from "../../pacemaker/model/placement";
 import { findHotStandby } from "../../pacemaker/model/hotStandby";
 import { findOperation } from "../../pacemaker/plan/operations";
 import { postfixInstanceOfUnit } from "../../mail/model/instance";
-import { findSystemdUnitName } from "../../mail/queues/strandedMail";
 import type { ClusterReader } from "../../pacemaker/cib/cibReader";
 import { findMonitor } from "../../pacemaker/plan/monitors";
 import { observeAnySide } from "../../inspect/diagnosis/observeAnySide";
+import { findSystemdUnitName } from "../../pacemaker/model/unit";
 
 export interface DrillTarget {
   /** The id of the group, or of the address resource if it is in no group. */

@@ -4,12 +4,12 @@ import { registerWithPlugin } from "../../engine/sdk/registration";
 import { schema, version } from "./schema";
 import { patchProviderService, PluginConfig } from "./service";
 import { startProviderDeployment } from "../../engine/handlers/providerProcess";
-import { resourceTypes } from "../../registry";
+import { resourceTypes, service } from "../../registry";
 import { createProvider } from "./provider";
 
 function serve(): Promise<void> {
   registerWithPlugin();
-  const deployment = startProviderDeployment(resourceTypes);
+  const deployment = startProviderDeployment(resourceTypes, service);
   const config = new PluginConfig();
   patchProviderService(config);
   return main(

@@ -7,8 +7,8 @@ import { quoteOutput } from "../../common/toolOutput";
 import type { LiveInspection } from "../../inspect/diagnosis/inspectCluster";
 import { isUnannounced, managedIpAddress } from "../../pacemaker/model/addresses";
 import { sameAddress } from "../../pacemaker/model/network";
-import { fullUnitName } from "../../pacemaker/model/unit";
-import { findPostfixStacks, findPrerequisites, systemdUnitOf } from "../../mail/model/stacks";
+import { fullUnitName, systemdUnitOf } from "../../pacemaker/model/unit";
+import { findPostfixStacks, findPrerequisites } from "../../mail/model/stacks";
 import { isInLastingStandby, listResourcesOn } from "./node";
 
 /** Prints systemd's state, and then each daemon of the cluster that neither runs nor has a job to start it. */

@@ -5,7 +5,7 @@ import { isUnfinished } from "../../engine/lifecycle/changedInputs";
 import { Deployment } from "../../engine/lifecycle/deployment";
 import { findUnmarkedSecrets } from "../../engine/lifecycle/stateSecrets";
 import type { Properties } from "../../engine/manifest/inputs";
-import { resourceTypes } from "../../registry";
+import { resourceTypes, service } from "../../registry";
 import { asInputs } from "../../engine/lifecycle/context";
 import type { SessionOwner } from "../../engine/session/clusterSession";
 import type { MissingFiles } from "../../mail/diagnosis/outdatedNodes";
@@ -71,7 +71,7 @@ export async function findMissingFiles(
  * in a report. They read from the same node as the owner's sessions, and use the CIB that those have just read.
  */
 function mutedSessions(owner: SessionOwner): SessionOwner["session"] {
-  const muted = new Deployment({ transport: owner.transport, resourceTypes, sink: async () => undefined });
+  const muted = new Deployment({ transport: owner.transport, resourceTypes, service, sink: async () => undefined });
   muted.secrets.add(() => owner.secrets.list());
   return (connection) => {
     const session = muted.session(connection);

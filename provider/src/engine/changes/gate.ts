@@ -14,7 +14,6 @@ import { isFalse, parsePlacement } from "../../pacemaker/model/placement";
 import { findProperty, propertyNames } from "../../pacemaker/model/propertyNames";
 import { propertySets, unconditionalValues } from "../../pacemaker/model/settings";
 import { stackAgentId } from "../../pacemaker/model/stackAgents";
-import { findStackMembers } from "../../mail/model/stacks";
 import type { ClusterSession } from "../session/clusterSession";
 
 const maxListedObstacles = 10;
@@ -86,7 +85,7 @@ async function findLastingObstacles(
       : kind !== "watchdog" && declared.some((one) => one.id === id && !["cluster", "properties"].includes(one.kind));
   const undeclared = findGateObstacles(cib, [
     ...declaredGatedMembers(program),
-    ...findStackMembers(cib, services),
+    ...session.service.stacks.findMembers(cib, services),
   ]).filter((one) => !isDeclared(one));
   // A targeted run may leave out the deletes.
   if (session.pulumi.isTargeted()) return undeclared;

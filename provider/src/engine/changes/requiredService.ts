@@ -30,7 +30,6 @@ import {
 import type { ClusterSession } from "../session/clusterSession";
 import { leaveGroup } from "./leaveGroup";
 import { stopResources } from "./stop";
-import { assertNotUsedByPostfix } from "../../mail/service/usedByPostfix";
 
 /** A member of a group. The functions of this file do nothing for one without `requiredBy`. */
 export interface Member {
@@ -136,7 +135,7 @@ export async function prepareRemoval(session: ClusterSession, member: Member, is
   }
   const hasJoined = isBoundClone || cib.primitives.get(id)?.group === group;
   if (!hasJoined || !session.program.keeps(service)) return;
-  await assertNotUsedByPostfix(session, observation, [id], [service]);
+  await session.service.engine.assertNotUsed(session, observation, [id], [service]);
   if (isBoundClone)
     await transact(session, `take ${id} out of ${group}`, (current) => planUnbinding(current.cib, id, service));
   else await leaveGroup(session, group, [id]);

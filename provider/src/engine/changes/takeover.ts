@@ -30,9 +30,9 @@ import type { Cib } from "../../pacemaker/model/cib";
 import { servingMark } from "../../pacemaker/model/markNames";
 import type { ClusterStatus } from "../../pacemaker/model/status";
 import { clearMeta } from "../../pacemaker/pcs/commands";
-import { mountDirectoryOf } from "../../mail/spool/model/locate";
-import { systemdUnitOf } from "../../mail/model/stacks";
 import { waitUntilStopped } from "./stop";
+import { systemdUnitOf } from "../../pacemaker/model/unit";
+import { mountDirectoryOf } from "../../pacemaker/model/agent";
 
 /** Returns the node on which the takeover of these members has begun, if it is not complete. */
 export function takeoverNodeOf(cib: Cib, members: readonly string[]): string | undefined {

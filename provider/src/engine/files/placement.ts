@@ -1,4 +1,4 @@
-/** Derives from the marks of outdated nodes the scores with which each Postfix stack prefers the other nodes. */
+/** Derives from the marks of outdated nodes the scores with which each stack prefers the other nodes. */
 import { isDeepStrictEqual } from "node:util";
 import { groupEntries } from "../../common/groups";
 import { nodesNotOptedIn } from "../../inspect/diagnosis/causes/location";
@@ -21,8 +21,8 @@ import { parsePlacement, type Placement } from "../../pacemaker/model/placement"
 import { infinityScore, parseScore } from "../../pacemaker/model/score";
 import { parseXml, renderXml, type XmlElement } from "../../pacemaker/model/xml";
 import { addConstraint, deleteByXPath, replaceConstraint, type PcsCommand } from "../../pacemaker/pcs/commands";
-import { findReaders, findReadingStacks, withContainers } from "../../mail/model/fileReaders";
-import type { PostfixStack } from "../../mail/model/stacks";
+import { withContainers } from "../../pacemaker/model/lookup";
+import type { Stack, StackFinder } from "../lifecycle/service";
 
 /**
  * Current nodes gain this score, because Pacemaker runs nothing on a node with a negative one. Sums must stay below
@@ -36,31 +36,38 @@ export const hasDerivedScores = ({ constraints }: Cib): boolean =>
 
 /** Returns the commands after which the CIB has these marks, and the scores that follow from them. */
 export function planOutdatedNodes(
+  stacks: StackFinder,
   { cib, fullXml }: { readonly cib: Cib; readonly fullXml: string },
   desired: readonly OutdatedMark[],
 ): PcsCommand[] {
-  const marks = desired.filter((mark) => cib.nodes.includes(mark.node) && isNeeded(cib, mark));
+  const marks = desired.filter((mark) => cib.nodes.includes(mark.node) && isNeeded(stacks, cib, mark));
   if (marks.length === 0 && !hasDerivedScores(cib)) return planOutdatedMarks(cib, []);
   const placement = parsePlacement(fullXml);
   const marksByAddress = groupEntries(
     marks.flatMap((mark) =>
-      findReadingStacks(cib, mark.readers).map((stack): [Primitive, OutdatedMark] => [
-        leadingAddress(cib, stack),
-        mark,
-      ]),
+      stacks
+        .findReadingStacks(cib, mark.readers)
+        .map((stack): [Primitive, OutdatedMark] => [leadingAddress(cib, stack), mark]),
     ),
   );
   const rules = [...marksByAddress].map(([address, own]) => currentFilesRule(placement, address, own));
   const isExempt = ({ node, key }: OutdatedMark): boolean =>
     placement.nodes.some(({ name, attributes }) => name === node && attributes.has(exemptAttribute(key)));
   const binding = marks.filter((mark) => !isExempt(mark));
-  return [...planOutdatedMarks(cib, marks), ...planRules(cib, rules, marks), ...planLoweredPreferences(cib, binding)];
+  return [
+    ...planOutdatedMarks(cib, marks),
+    ...planRules(stacks, cib, rules, marks),
+    ...planLoweredPreferences(stacks, cib, binding),
+  ];
 }
 
 /** A node that is left out of the connection needs no files if a lasting ban keeps their reader off it. */
-function isNeeded(cib: Cib, { node, reason, readers }: OutdatedMark): boolean {
+function isNeeded(stacks: StackFinder, cib: Cib, { node, reason, readers }: OutdatedMark): boolean {
   if (reason !== "unlisted") return true;
-  const parts = [...findReaders(cib, readers), ...findReadingStacks(cib, readers).flatMap((one) => one.addresses)];
+  const parts = [
+    ...stacks.findReaders(cib, readers),
+    ...stacks.findReadingStacks(cib, readers).flatMap((one) => one.addresses),
+  ];
   const ids = parts.flatMap(withContainers);
   return !cib.constraints
     .filter((constraint) => !asTemporaryConstraint(constraint))
@@ -68,7 +75,7 @@ function isNeeded(cib: Cib, { node, reason, readers }: OutdatedMark): boolean {
     .some((ban) => ban.node === node && ids.includes(ban.rsc ?? "") && parseScore(ban.score) === -infinityScore);
 }
 
-function leadingAddress(cib: Cib, { service, addresses }: PostfixStack): Primitive {
+function leadingAddress(cib: Cib, { service, addresses }: Stack): Primitive {
   return cib.primitives.get(findHotStandby(cib, service.id)?.addresses[0] ?? "") ?? addresses[0]!;
 }
 
@@ -107,8 +114,13 @@ function currentFilesRule(placement: Placement, address: Primitive, marks: reado
 }
 
 /** A rule outlasts its stack for as long as one of its marks does, because a replacement takes the stack apart. */
-function planRules(cib: Cib, rules: readonly XmlElement[], marks: readonly OutdatedMark[]): PcsCommand[] {
-  const awaited = marks.filter(({ readers }) => findReadingStacks(cib, readers).length === 0);
+function planRules(
+  stacks: StackFinder,
+  cib: Cib,
+  rules: readonly XmlElement[],
+  marks: readonly OutdatedMark[],
+): PcsCommand[] {
+  const awaited = marks.filter(({ readers }) => stacks.findReadingStacks(cib, readers).length === 0);
   const isAwaited = ({ attributes, children }: XmlElement): boolean =>
     awaited.some(({ key }) => attributes.attribute === outdatedAttribute(key)) || children.some(isAwaited);
   const existing = cib.constraints.filter(({ id }) => isCurrentFilesRule(id));
@@ -129,10 +141,11 @@ function planRules(cib: Cib, rules: readonly XmlElement[], marks: readonly Outda
  * No score outweighs INFINITY, which is the default of `prefers`. Such a preference for an outdated node is therefore
  * lowered while the mark lasts. An operator's constraints have no owner mark, and stay as they are.
  */
-function planLoweredPreferences(cib: Cib, marks: readonly OutdatedMark[]): PcsCommand[] {
+function planLoweredPreferences(stacks: StackFinder, cib: Cib, marks: readonly OutdatedMark[]): PcsCommand[] {
   const idsByNode = groupEntries(
     marks.flatMap(({ node, readers }) =>
-      findReadingStacks(cib, readers)
+      stacks
+        .findReadingStacks(cib, readers)
         .flatMap(({ addresses }) => addresses)
         .flatMap((address) => [...withContainers(address), ...(cib.groups.get(address.group ?? "")?.members ?? [])])
         .map((id): [string, string] => [node, id]),

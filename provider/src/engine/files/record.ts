@@ -1,11 +1,10 @@
 /** Keeps the CIB's marks true at each step of a rollout, so that they also hold if the run is killed. */
 import { observeRecent } from "../../pacemaker/cib/cibReader";
-import type { ClusterWriter } from "../../pacemaker/transaction/writer";
 import { errorMessage } from "../../common/errors";
 import { resourceIdOf, type FileSet, type OutdatedReason } from "../../pacemaker/marks/outdated";
-import { findReaders } from "../../mail/model/fileReaders";
 import { markOutdatedNodes, outdatedNodesOf, type OutdatedNodes } from "./marks";
 import type { RolloutObserver } from "./rollout";
+import type { ClusterSession } from "../session/clusterSession";
 
 export interface RolloutScope {
   /** The nodes that are about to get the files. */
@@ -29,7 +28,7 @@ export class RolloutRecord implements RolloutObserver {
   unrecorded: readonly string[] = [];
 
   constructor(
-    private readonly session: ClusterWriter,
+    private readonly session: ClusterSession,
     private readonly files: FileSet,
     private readonly scope: RolloutScope,
   ) {}
@@ -40,7 +39,7 @@ export class RolloutRecord implements RolloutObserver {
       const { cib } = await observeRecent(this.session);
       this.before = outdatedNodesOf(cib, this.files.key);
       this.marks = new Map(this.before);
-      const isInUse = isUpdate || findReaders(cib, this.files.readers).length > 0;
+      const isInUse = isUpdate || this.session.service.stacks.findReaders(cib, this.files.readers).length > 0;
       for (const node of [...(isInUse ? outdated : []), ...down, ...unlisted])
         if (!this.marks.has(node)) this.marks.set(node, pendingBefore.includes(node) ? "missed" : "pending");
     });

@@ -4,12 +4,13 @@ import { connectEngine } from "../pulumi/engine";
 import { exitWithEngine } from "../pulumi/shutdown";
 import { createPool } from "../../ssh/pool";
 import { Deployment } from "../lifecycle/deployment";
+import type { Service } from "../lifecycle/service";
 
 /** Creates the process's deployment, connected to Pulumi's engine and to the nodes over SSH. */
-export function startProviderDeployment(resourceTypes: ResourceTypes): Deployment {
+export function startProviderDeployment(resourceTypes: ResourceTypes, service: Service): Deployment {
   const transport = createPool();
   const engine = connectEngine();
-  const deployment = new Deployment({ transport, resourceTypes, engine });
+  const deployment = new Deployment({ transport, resourceTypes, service, engine });
   if (engine) dropRepeatedErrors();
   exitWithEngine(deployment.pulumi, transport.closeAll);
   return deployment;

@@ -14,14 +14,16 @@ import type { Transport } from "../../ssh/pool";
 import { ChangedResources } from "./changedResources";
 import { CheckedResources } from "./checkedResources";
 import { ClusterSession, type SharedClusterState, type SessionOwner } from "../session/clusterSession";
-import { EarlierIntake } from "../../mail/intake/earlierIntake";
 import { ObjectOwners } from "./objectOwners";
 import { SecretSet } from "../../common/secretSet";
 import type { SecretPaths } from "./inputSecrets";
+import type { Service } from "./service";
 
 export interface DeploymentOptions {
   readonly transport: Transport;
   readonly resourceTypes: ResourceTypes;
+  /** It is read only when it is needed, so that a getter can load it. */
+  readonly service: Service;
   /** Undefined outside of a provider process. */
   readonly engine?: Engine | undefined;
   /** Receives the messages for the user. The default is the engine's log, or else stderr. */
@@ -60,7 +62,7 @@ export class Deployment implements SessionOwner {
   private readonly checkedSessions = new Set<ClusterSession>();
   private readonly sharedStates = new Map<string, SharedClusterState>();
 
-  constructor(options: DeploymentOptions) {
+  constructor(private readonly options: DeploymentOptions) {
     const { transport } = options;
     this.transport = {
       ...transport,
@@ -72,6 +74,10 @@ export class Deployment implements SessionOwner {
     this.resourceTypes = options.resourceTypes;
     this.pulumi = new PulumiHost(options.engine);
     this.log = new MessageLog(options.sink ?? options.engine?.log);
+  }
+
+  get service(): Service {
+    return this.options.service;
   }
 
   /** Returns the session for a connection. Equal connections, credentials included, share one. Nothing is contacted yet. */
@@ -121,6 +127,7 @@ export class Deployment implements SessionOwner {
     return new Deployment({
       transport: { ...this.transport, readInSessions: () => undefined },
       resourceTypes: this.resourceTypes,
+      service: this.service,
       engine: engine && { ...engine, isUpdating: () => false },
       sink: () => Promise.resolve(),
     });
@@ -130,7 +137,7 @@ export class Deployment implements SessionOwner {
     const state = this.sharedStates.get(key) ?? {
       queue: new TransactionQueue(),
       snapshots: new Map(),
-      earlierIntake: new EarlierIntake(),
+      states: new Map(),
     };
     this.sharedStates.set(key, state);
     return state;

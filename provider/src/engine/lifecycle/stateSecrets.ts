@@ -2,7 +2,6 @@
 import { secrecyOf } from "../../common/secrecy";
 import { isSecretName } from "../../common/secretNames";
 import { isProperties, type Properties } from "../manifest/inputs";
-import { findHiddenSettings, type DeclaredSettings } from "../../mail/configuration/model/secretSettings";
 import type { SecretPaths } from "./inputSecrets";
 import type { ResourceType } from "./resourceType";
 import { unknownValue } from "./schema";
@@ -25,14 +24,12 @@ const namedValues = ["options", "meta", "attributes", "properties", "values", "o
  * @param declared the paths that the program has marked. They are left out, as are those that the class marks.
  */
 export function findUnmarkedSecrets(type: ResourceType, properties: Properties, declared: SecretPaths = []): Path[] {
-  const { main, master } = properties;
-  const [parameters = {}, services = {}] = [main, master].map((one) => (isProperties(one) ? one : undefined));
-  const settings = findHiddenSettings({ main: parameters, master: services } as DeclaredSettings);
+  const secretKeys = type.secretKeys?.(properties);
 
   const isSecret = (path: Path, value: string): boolean => {
     const [input = "", key = ""] = path;
     const name = path.at(-1)!;
-    if (input === "main" || input === "master") return settings.has(key);
+    if (secretKeys?.[input]) return secretKeys[input].has(key);
     if (input === "before" && declared.some((one) => one.length === 1 || one.at(-1) === name)) return true;
     const isNamed = path.slice(0, -1).some((parent) => namedValues.includes(parent));
     return secrecyOf(isNamed ? { kind: "option", name, value } : { kind: "text", value }) !== "none";

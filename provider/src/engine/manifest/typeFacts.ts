@@ -110,6 +110,8 @@ export interface TypeFacts<Given> {
   readonly providedFiles?: (inputs: Properties) => readonly string[];
   /** For a type whose inputs `main` and `master` configure Postfix: returns the instance that they apply to. */
   readonly configuredPostfix?: (inputs: Properties) => string;
+  /** For inputs whose secrets only the type can recognize: returns, by input, the keys that have one. */
+  readonly secretKeys?: (properties: Properties) => Readonly<Record<string, ReadonlySet<string>>>;
   /** Whether a resource in the CIB, with any id, uses what this one would manage on the nodes, such as the same files. */
   readonly isUsedByCluster?: (cib: Cib, inputs: Properties) => boolean;
   /** Returns the address that the resource adds to a node, if it is known. It is refused if a machine needs it. */

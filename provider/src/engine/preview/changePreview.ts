@@ -3,7 +3,6 @@ import type { Observation } from "../../pacemaker/cib/observation";
 import type { TransitionDiff } from "../../pacemaker/model/simulatedActions";
 import { clearFailureRecords } from "../../pacemaker/pcs/commands";
 import { findOperatorHold } from "../../inspect/diagnosis/explain";
-import { warnOfPostfixMoves } from "../../mail/queues/moveWarnings";
 import type { ChangeStep, PendingChange } from "./pendingChange";
 import { PreviewState } from "./previewState";
 import { describeChange, actionsCausedByChange } from "./transitionDiff";
@@ -135,7 +134,7 @@ async function reportActions(
     `${changes.length > 1 ? "these changes" : "this change"} ${description}` +
       `${startsReplacement ? "; the replacement then starts, along with any resources that had to stop" : ""}.`,
   );
-  await warnOfPostfixMoves(session, cib, { before, after });
+  await session.service.engine.warnOfMoves(session, cib, { before, after });
 }
 
 function reportRefusal(session: ClusterSession, change: PendingChange, error: unknown): void {

@@ -1,8 +1,6 @@
 /** Builds and reports the messages that `pulumi preview` shows after a dry run of the whole program. */
-import type { ClusterReader } from "../../pacemaker/cib/cibReader";
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { findOperatorHold } from "../../inspect/diagnosis/explain";
-import { warnOfPostfixMoves } from "../../mail/queues/moveWarnings";
 import type { Operation, OperationResult, DryRunResult } from "./operation";
 import { describeChange, effectsToTransitionDiff } from "./transitionDiff";
 import { formatEffectCounts, formatEffect, type Effect } from "./effects";
@@ -13,6 +11,7 @@ import { hasWork } from "./dryRun";
 import { describeResource } from "../manifest/manifest";
 import { simulateSurvival } from "./stoppedResources";
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
+import type { ClusterSession } from "../session/clusterSession";
 
 /**
  * Whether the operation changes the CIB. Resources that manage files do not count, because they report their own
@@ -36,7 +35,7 @@ export function isNewResource({ verb, isReplacement }: Operation): boolean {
  * @param clusterSuffix " in the cluster of ..." if the program has several clusters, otherwise empty
  */
 export async function reportDryRun(
-  session: ClusterReader,
+  session: ClusterSession,
   run: DryRunResult,
   effects: readonly Effect[],
   clusterSuffix: string,
@@ -77,7 +76,7 @@ export async function reportDryRun(
   if (commands.length > 0) session.reporter.previewOnce(`on the nodes${clusterSuffix}`, `${commands.join("; ")}.`);
   if (!soleCause) reportSummary(session, outcomes, inCluster, commands.length > 0, clusterSuffix);
   if (reportsExisting && inCluster.some(({ what }) => what === "moves"))
-    await warnOfPostfixMoves(session, parseCib(shadow.now().text), effectsToTransitionDiff(inCluster));
+    await session.service.engine.warnOfMoves(session, parseCib(shadow.now().text), effectsToTransitionDiff(inCluster));
 }
 
 /** The result and the effects of a dry run for one resource of the program. */

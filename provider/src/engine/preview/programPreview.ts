@@ -16,11 +16,8 @@ import { withoutHiddenInputs } from "../lifecycle/boundary";
 import { disruptionError, type DisruptionViolation } from "./disruption/error";
 import { holdsUnknown } from "../lifecycle/schema";
 import { findViolations } from "./disruption/violations";
-import { reportMembersAfterPostfix } from "../../mail/agents/afterPostfix";
-import { warnOfDrainLimits } from "../../mail/queues/drainLimits";
 import { findUnsafeTakeover } from "./earlyTakeover";
 import { findUnsuitableGate } from "./gate";
-import { warnOfGraceLimits } from "../../mail/agents/graceLimits";
 import { reportAddressesInUse } from "./lintFindings";
 import { hasWork, shadowEffects, dryRunEffects, effectsForDisplay, dryRun } from "./dryRun";
 import { changesCluster, warnOfUnsurvivedLosses, reportDryRun } from "./messages";
@@ -96,7 +93,10 @@ export async function recordDiff(
 async function previewOutcome(deployment: Deployment, checked: CheckedResource): Promise<PacemakerError | undefined> {
   warmUpIfNeeded(deployment, checked);
   // Nothing may be awaited first, or several resources could each find the program complete.
-  const [refusal] = await Promise.all([previewIfComplete(deployment), reportMembersAfterPostfix(deployment, checked)]);
+  const [refusal] = await Promise.all([
+    previewIfComplete(deployment),
+    deployment.service.engine.previewResource(deployment, checked),
+  ]);
   return refusal;
 }
 
@@ -135,7 +135,7 @@ async function previewIfComplete(deployment: Deployment): Promise<PacemakerError
       throw error;
     });
     if (refused) return refused;
-    await Promise.all([warnOfDrainLimits(session, here), warnOfGraceLimits(session, here)]);
+    await session.service.engine.previewProgram(session, here);
   }
   return undefined;
 }

@@ -14,20 +14,24 @@ import type { SecretSet } from "../../common/secretSet";
 import { KnownProgram } from "../manifest/knownProgram";
 import type { PulumiHost } from "../pulumi/host";
 import type { Transport } from "../../ssh/pool";
-import { EarlierIntake } from "../../mail/intake/earlierIntake";
 import { RunJournal } from "./journal/runJournal";
+import type { Service } from "../lifecycle/service";
+
+/** By class: its one instance. */
+type States = Map<new () => object, object>;
 
 /** The state that all sessions to the same nodes share, whatever their credentials. */
 export interface SharedClusterState {
   readonly queue: TransactionQueue;
   /** The last CIB that each session has read. A write through any session invalidates all of them. */
   readonly snapshots: Map<CibCache, Snapshot>;
-  readonly earlierIntake: EarlierIntake;
+  readonly states: States;
 }
 
 /** What the sessions of one run share. The `Deployment` of engine/lifecycle/deployment.ts provides it. */
 export interface SessionOwner {
   readonly transport: Transport;
+  readonly service: Service;
   readonly pulumi: PulumiHost;
   readonly log: MessageLog;
   readonly secrets: SecretSet;
@@ -53,7 +57,6 @@ export class ClusterSession implements ClusterWriter {
   readonly nodeCache = new NodeCache();
   readonly queue: TransactionQueue;
   readonly pcsRunner: PcsRunner;
-  readonly earlierIntake: EarlierIntake;
   readonly transactions = new SessionTransactions();
   readonly program: KnownProgram;
   readonly journal = new RunJournal();
@@ -61,13 +64,13 @@ export class ClusterSession implements ClusterWriter {
   readonly isShadow: boolean;
   /** Whether one dry run of the whole program will follow, so that single changes need no preview of their own. */
   previewsWholeProgram = false;
-  private readonly states = new Map<new () => object, object>();
+  private readonly states: States = new Map();
 
   /** @param original for a shadow session, the session of the real cluster */
   constructor(
     readonly deployment: SessionOwner,
     readonly nodes: NodeSet,
-    shared: SharedClusterState,
+    private readonly shared: SharedClusterState,
     readonly reporter: Reporter,
     original?: ClusterSession,
   ) {
@@ -77,15 +80,23 @@ export class ClusterSession implements ClusterWriter {
     this.cibCache = new CibCache(shared.snapshots);
     this.queue = shared.queue;
     this.pcsRunner = deployment.pcsRunner;
-    this.earlierIntake = shared.earlierIntake;
     this.program = new KnownProgram(original?.program);
     this.isShadow = original !== undefined;
   }
 
   /** Returns this session's one instance of a class in which a higher layer keeps its state. */
-  stateOf<State extends object>(kind: new () => State): State {
-    if (!this.states.has(kind)) this.states.set(kind, new kind());
-    return this.states.get(kind) as State;
+  stateOf<State extends object>(kind: new () => State, states = this.states): State {
+    if (!states.has(kind)) states.set(kind, new kind());
+    return states.get(kind) as State;
+  }
+
+  /** Like `stateOf`, for an instance that all sessions to the same nodes share. */
+  sharedStateOf<State extends object>(kind: new () => State): State {
+    return this.stateOf(kind, this.shared.states);
+  }
+
+  get service(): Service {
+    return this.deployment.service;
   }
 
   /** Returns this session with a muted reporter, for a query whose warnings would mislead. */
@@ -102,7 +113,7 @@ export class ClusterSession implements ClusterWriter {
     return new ClusterSession(
       this.deployment,
       this.nodes.withTransport(open),
-      { queue: new TransactionQueue(), snapshots: new Map(), earlierIntake: new EarlierIntake() },
+      { queue: new TransactionQueue(), snapshots: new Map(), states: new Map() },
       new Reporter(isMuted ? undefined : this.deployment.log),
       this,
     );

@@ -13,7 +13,6 @@ import { findReportedAddressFault } from "../../pacemaker/model/hostReport";
 import { convergeCluster, UnfinishedClusterError } from "../formation/converge";
 import { destroyCluster } from "../formation/destroy";
 import { describeOpenings } from "../formation/firewall";
-import { describePostfixSettings } from "../../mail/configuration/installedSettings";
 import { prepareChange, type Preparation } from "../formation/prepare";
 import { needsRecovery, planRecovery } from "../formation/recover";
 import { refreshCluster } from "../formation/refresh";
@@ -176,7 +175,7 @@ async function describeChange(survey: Survey, { nodes, steps, installs, firewall
   const watchdog = declaredWatchdog(spec);
   return [
     ...[...installs].map(([{ host }, packages]) => `install ${packages.join(", ")} on ${host.address}`),
-    ...(await describePostfixSettings(survey, answeringNodes(survey, nodes).values(), installs)),
+    ...(await survey.session.service.machines.describe(survey, answeringNodes(survey, nodes).values(), installs)),
     ...describeSafeguards(firewalls.safeguards),
     ...describeOpenings(firewalls),
     ...(conf ? [] : [`form a cluster of ${listed}`]),

@@ -14,7 +14,6 @@ import { resolveInstalls, runInstalls, splitInstalls } from "./installs";
 import { joinNode } from "./join";
 import { cancelDrain, removeNode } from "./leave";
 import { logOutRemovedNodes } from "./logOut";
-import { addPostfixSettings } from "../../mail/configuration/installedSettings";
 import { prepareChange, type Preparation } from "./prepare";
 import { connectDevice, removeDevice } from "./quorumDevice";
 import { followWithPcs, readdressCluster } from "./readdress";
@@ -84,7 +83,7 @@ export async function convergeCluster(request: ClusterRequest): Promise<ClusterR
     await shareFirewallChoice(survey, cluster.members.values());
     await closeUnusedPorts(survey, cluster.conf, preparation.nodes);
     await finishSafeguards(survey, preparation.firewalls.safeguards, cluster.members);
-    await addPostfixSettings(survey, cluster.members.values());
+    await survey.session.service.machines.configure(survey, cluster.members.values());
     const record = await recordCluster(cluster, preparation);
     return { ...record, isCreated: isCreated(), hasSafeguards: isOwnCluster(survey), credentials };
   } catch (error) {

@@ -24,6 +24,7 @@ export async function forgetNode(cluster: LiveCluster, node: string): Promise<vo
   await transact(session, `remove ${node}`, (observation) => [
     ...removeBans(joiningBans(observation.cib).filter((ban) => ban.node === node)),
     ...planOutdatedNodes(
+      session.service.stacks,
       observation,
       readOutdatedMarks(observation.cib).filter((mark) => mark.node !== node),
     ),

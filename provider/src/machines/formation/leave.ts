@@ -16,8 +16,6 @@ import { parseSimulatedOutcome, parseSimulatedStatus } from "../../pacemaker/mod
 import type { ClusterStatus } from "../../pacemaker/model/status";
 import { setNodeAttribute } from "../../pacemaker/pcs/commands";
 import type { Step } from "./plan/steps";
-import { isOnSpool } from "../../mail/spool/model/locate";
-import { assertNoMailStranded, findSystemdUnitName } from "../../mail/queues/strandedMail";
 import { stopTimeoutSeconds } from "../../engine/changes/stop";
 import { liveSession, reloadConf, type LiveCluster } from "./daemons";
 import { forgetNode } from "./forget";
@@ -66,7 +64,7 @@ export async function checkLeavingNodes(
         `Check its constraints and failures with "npx pulumi-pacemaker explain", or add the new nodes in a run of their own first.`,
     );
   for (const node of leaving)
-    await assertNoMailOn(survey, cib, node, "No node was removed, and no resource was moved.");
+    await assertNoDataOn(survey, cib, node, "No node was removed, and no resource was moved.");
   const silent = leaving.filter((node) => !memberMachines(survey).has(node));
   if (silent.length > 0)
     session.reporter.warn(
@@ -91,17 +89,13 @@ function servicesOn(status: ClusterStatus, cib: Cib, nodes: readonly string[]): 
     .filter((id) => !isFencingDevice(cib.primitives.get(id)));
 }
 
-async function assertNoMailOn(survey: Survey, cib: Cib, node: string, outcome: string): Promise<void> {
+async function assertNoDataOn(survey: Survey, cib: Cib, node: string, outcome: string): Promise<void> {
   const machine = memberMachines(survey).get(node);
-  if (!machine) return;
-  const { clusterName, strandedMail } = survey.spec;
-  for (const id of cib.primitives.keys())
-    await assertNoMailStranded(
+  if (machine)
+    await survey.session.service.machines.assertLeavingLosesNothing(
       sessionOn(survey, [machine]),
-      clusterName,
-      findSystemdUnitName(cib, id) ?? "",
-      strandedMail,
-      (_node, queue) => !queue || !isOnSpool(cib, queue),
+      cib,
+      survey.spec,
       outcome,
     );
 }
@@ -148,8 +142,8 @@ async function drain(cluster: LiveCluster, node: string, machine: Machine, conf:
       untilSettled: true,
       explain: (now) => diagnoseNotStopped(now, cib, moving),
     });
-    // Postfix may have accepted more mail until it stopped.
-    await assertNoMailOn(cluster.survey, cib, node, describeStoppedRemoval(node, moving, isOurs));
+    // The service may have accepted more data until it stopped.
+    await assertNoDataOn(cluster.survey, cib, node, describeStoppedRemoval(node, moving, isOurs));
     // The move can take minutes, in which another node may have lost a vote.
     await assertSurvivorsKeepQuorum(cluster, { kind: "remove", node, isOnline: true, conf });
   } catch (error) {

@@ -4,7 +4,7 @@ import type { FilesNode } from "../../engine/files/inspect";
 import type { NodeRollout } from "../../engine/files/nodeRollout";
 import { pathsAtStake } from "../../engine/files/rollout";
 import type { CommandReport } from "../../engine/files/script";
-import type { Properties } from "../../engine/manifest/inputs";
+import { type Properties, isProperties } from "../../engine/manifest/inputs";
 import type { Disruption } from "../../pacemaker/model/disruption";
 import { restartResource, resumeInterruptedRestart } from "../../engine/changes/restart";
 import { cannotStopError } from "../../engine/changes/stop";
@@ -42,8 +42,9 @@ import {
   perNodeParameters,
   planPostfixFiles,
   type DeclaredPostfix,
+  resolvePostfixPath,
 } from "./model/desiredFiles";
-import { compareTablesCommand } from "./model/maps";
+import { compareTablesCommand, builtTableExtensions } from "./model/maps";
 import { redirectParameters } from "./model/tableRedirects";
 import { temporarySettings } from "../../pacemaker/marks/temporarySettings";
 import { deleteDroppedFiles } from "./droppedFiles";
@@ -65,8 +66,8 @@ import { isCertificateOnly } from "../../common/certificateOnly";
 import { findOtherChanges, onlyCertificate } from "./certificateOnly";
 import { changedInputs } from "../../engine/lifecycle/changedInputs";
 import { changeKey } from "../../engine/lifecycle/context";
-import { mapDefaults, postfixFileDefaults } from "../../pacemaker/plan/permissions";
-import { withDeclaredModes, withoutFormerDefaults, withPostfixPermissions } from "../../resources/files/permissions";
+import { mapDefaults, postfixFileDefaults, type PermissionDefaults } from "../../pacemaker/plan/permissions";
+import { withDeclaredModes, withoutFormerDefaults, permittedFile } from "../../resources/files/permissions";
 import {
   filesLifecycle,
   type DeclaredFiles,
@@ -82,6 +83,7 @@ import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { ClusterStatus } from "../../pacemaker/model/status";
 import { readersOfFiles } from "../model/fileReaders";
 import { hasPostfixOfUnit } from "../model/stacks";
+import { findHiddenSettings, type DeclaredSettings } from "./model/secretSettings";
 
 const schema = inputsOf<PostfixConfigurationArgs>()({
   connection,
@@ -134,6 +136,11 @@ export const postfixConfiguration: ResourceType = define<PostfixConfigurationOut
   schema,
   hasCibId: false,
   configuredPostfix: (inputs) => postfixInstanceOfUnit(String(inputs.unit)) ?? defaultPostfixInstance,
+  secretKeys({ main, master }) {
+    const declared = { main: isProperties(main) ? main : {}, master: isProperties(master) ? master : {} };
+    const hidden = findHiddenSettings(declared as DeclaredSettings);
+    return { main: hidden, master: hidden };
+  },
   isUsedByCluster: (cib, inputs) => hasPostfixOfUnit(cib, inputs.unit),
   normalize: ({ maps, files, unit: unitName, ...inputs }) => ({
     ...inputs,
@@ -540,4 +547,25 @@ function outputWithoutWarnings(report: CommandReport | undefined): string {
 /** A change that the nodes have not been asked about may reset sessions or restart Postfix. */
 function estimateDisruption(status: ClusterStatus, { service }: Properties): Disruption {
   return isServiceStopped(status, service) ? "none" : "restart";
+}
+
+/** Returns a configuration whose maps and files have their permissions on the first of the nodes. */
+export function withPostfixPermissions(
+  session: ClusterSession,
+  key: string,
+  postfix: DeclaredPostfix,
+  nodes: readonly FilesNode[],
+): DeclaredPostfix {
+  const complete = (input: "maps" | "files", defaults: PermissionDefaults, extensions?: readonly string[]) =>
+    Object.fromEntries(
+      Object.entries(postfix[input]).map(([name, file]) => {
+        const declared = { ...file, path: resolvePostfixPath(postfix.folder, name) };
+        return [name, permittedFile(session, [key, input, name], declared, defaults, nodes, extensions)];
+      }),
+    );
+  return {
+    ...postfix,
+    maps: complete("maps", mapDefaults, builtTableExtensions),
+    files: complete("files", postfixFileDefaults),
+  };
 }

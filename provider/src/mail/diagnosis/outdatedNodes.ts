@@ -6,10 +6,10 @@ import { groupEntries } from "../../common/groups";
 import { readOutdatedMarks, resourceIdOf, type FileSet } from "../../pacemaker/marks/outdated";
 import type { Cib } from "../../pacemaker/model/cib";
 import { findReaders } from "../model/fileReaders";
-import { maintainedTableHint } from "../configuration/model/maintainedTables";
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
 import { inlineRemedy, type Diagnostic, type Remedy } from "../../inspect/diagnosis/diagnostic";
 import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
+import { maintainedTableHint } from "../../pacemaker/model/files";
 
 /** A node, and the id of a resource whose files it lacks. */
 export type MissingFiles = [node: string, resource: string];

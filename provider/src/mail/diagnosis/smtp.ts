@@ -6,10 +6,9 @@ import { healthBanDiagnostic } from "../../inspect/diagnosis/causes/location";
 import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import { healthCheckOf, isHealthCheck, standingOf } from "../../pacemaker/model/healthCheck";
 import type { Cib } from "../../pacemaker/model/cib";
-import { fullUnitName } from "../../pacemaker/model/unit";
+import { fullUnitName, systemdUnitOf } from "../../pacemaker/model/unit";
 import { checksIntake } from "../../pacemaker/plan/healthCheck";
 import type { IntakeDefect } from "../intake/model/intake";
-import { systemdUnitOf } from "../model/stacks";
 import { quoteArgv } from "../../common/quote";
 import { commandRemedy, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
 

@@ -18,6 +18,7 @@ import type { ClusterSession } from "../../engine/session/clusterSession";
 import { observe, observeShared, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { askAllMachines } from "../../pacemaker/nodes/machineReport";
 import type { Observation } from "../../pacemaker/cib/observation";
+import { EarlierIntake } from "./earlierIntake";
 
 /** How long a server may take to listen after systemd has called it started. */
 const settleSeconds = 20;
@@ -33,7 +34,7 @@ const optionalQueryMs = 5000;
  */
 export async function takeEarlierIntake(session: ClusterSession, needsCluster: boolean): Promise<void> {
   if (session.isShadow) return;
-  await session.earlierIntake.takeOnce(async () => {
+  await session.sharedStateOf(EarlierIntake).takeOnce(async () => {
     const view = await observeShared(session).catch((error: unknown) => {
       if (needsCluster) throw error;
     });
@@ -98,7 +99,7 @@ export async function checkIntake(
   if (session.isShadow) return;
   const ids = [resourceId, ...members];
   const faults = await awaitNoNewFault(session, view, ids, (probe) =>
-    session.earlierIntake.hasShown(resourceId, probe),
+    session.sharedStateOf(EarlierIntake).hasShown(resourceId, probe),
   );
   for (const { diagnostic, isOld } of faults) {
     const { subject } = diagnostic;

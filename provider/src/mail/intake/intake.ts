@@ -9,9 +9,9 @@ import { healthCheckOf, listeningPortsIn } from "../../pacemaker/model/healthChe
 import { isLinkLocal } from "../../pacemaker/model/network";
 import { hasOperationInProgress, type ClusterStatus } from "../../pacemaker/model/status";
 import { intakeProgram, intakeTimeoutSeconds, type Intake, type IntakeRequest } from "./model/intake";
-import { mountDirectoryOf } from "../spool/model/locate";
 import { findPostfixStacks, type PostfixStack } from "../model/stacks";
 import { runNodeProgram } from "../../pacemaker/nodes/runProgram";
+import { mountDirectoryOf } from "../../pacemaker/model/agent";
 
 /** An address of a Postfix stack, and a node to test for it. */
 export interface SmtpTarget extends Pick<IntakeRequest, "address" | "instance" | "port" | "ports"> {

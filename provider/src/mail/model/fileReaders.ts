@@ -4,7 +4,9 @@
  */
 import type { Cib, Primitive } from "../../pacemaker/model/cib";
 import { postfixConfigFolder, postfixInstanceOfUnit } from "./instance";
-import { findPostfixStacks, findPrerequisites, instanceRunBy, systemdUnitOf, type PostfixStack } from "./stacks";
+import { findPostfixStacks, findPrerequisites, instanceRunBy, type PostfixStack } from "./stacks";
+import { systemdUnitOf } from "../../pacemaker/model/unit";
+import { withContainers } from "../../pacemaker/model/lookup";
 
 const postfixReader = (folder: string): string => `postfix=${folder}`;
 
@@ -27,10 +29,6 @@ export function readersOfFiles(
     ...new Set([...(service ? [idReader(service)] : []), ...units.map(unitReader), ...folders.map(postfixReader)]),
   ];
 }
-
-/** Returns the id of a primitive, and those of its group and its clone. */
-export const withContainers = ({ id, group, parent }: Primitive): string[] =>
-  [id, group, parent?.id].filter((one) => one !== undefined);
 
 function isReader(primitive: Primitive, readers: readonly string[]): boolean {
   const [unit, instance] = [systemdUnitOf(primitive), instanceRunBy(primitive)];

@@ -5,6 +5,7 @@ import { findHotStandby, findRequiredServices } from "../../pacemaker/model/hotS
 import { withNetworkMembers } from "../../pacemaker/model/networkMembers";
 import { infinityScore, parseScore } from "../../pacemaker/model/score";
 import { postfixInstanceOfUnit, defaultPostfixInstance } from "./instance";
+import { systemdUnitOf } from "../../pacemaker/model/unit";
 
 export interface PostfixStack {
   readonly service: Primitive;
@@ -48,10 +49,6 @@ export function instanceRunBy({ agent, options }: Primitive): string | undefined
   if (agent === "ocf:heartbeat:postfix")
     return (options.config_dir ?? "/etc/postfix") === "/etc/postfix" ? defaultPostfixInstance : undefined;
   return postfixInstanceOfUnit(systemdUnitOf({ agent }) ?? "");
-}
-
-export function systemdUnitOf({ agent }: Pick<Primitive, "agent">): string | undefined {
-  return /^(?:systemd|service):(.+)$/.exec(agent)?.[1];
 }
 
 /** Whether a primitive runs the same Postfix instance as the unit. It is false for a value that is no Postfix unit. */

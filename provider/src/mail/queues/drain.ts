@@ -17,7 +17,6 @@ import {
 import { visitCommands, type Handicap } from "./model/drainHandicaps";
 import { findHandicaps } from "./model/drainTies";
 import { findDrainServices, findPostfixResource } from "./model/drainServices";
-import { mountDirectoryOf } from "../spool/model/locate";
 import { drainUnit, formatPostfixCommand } from "../model/instance";
 import { countQueuedMessages, toQueueCounts, type Queue, type QueueStatus } from "./model/queues";
 import { parseToolOutput, type NodeClient } from "../../pacemaker/nodes/nodeSet";
@@ -25,6 +24,7 @@ import { findNode, readQueue } from "./queues";
 import { poll } from "../../common/poll";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { printable, quoteOutput } from "../../common/toolOutput";
+import { mountDirectoryOf } from "../../pacemaker/model/agent";
 
 export interface DrainResult extends DrainCount {
   readonly node: string;

@@ -5,11 +5,13 @@ import { floatingAddressesOf } from "../../pacemaker/model/addresses";
 import { isNetworkOnly } from "../../pacemaker/model/networkMembers";
 import { networkMembersIn } from "../../pacemaker/model/stackAgents";
 import { describeHandicaps, findBoundAddresses, handicapsAmong } from "./model/drainHandicaps";
-import { findTiedIds } from "./model/drainTies";
-import { defaultQueueDirectory, mountDirectoryOf } from "../spool/model/locate";
+import { defaultQueueDirectory } from "../spool/model/locate";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { readPlannedPostfix } from "../agents/afterPostfix";
-import { declaredTies, findDeclaredTasks } from "../agents/declaredTasks";
+import { findDeclaredTasks } from "../agents/declaredTasks";
+import { findTiedIds } from "../../pacemaker/model/ties";
+import { mountDirectoryOf } from "../../pacemaker/model/agent";
+import { declaredTies } from "../../engine/preview/earlyTakeover";
 
 /**
  * Warns for each stack with `autoDrain` whose passive nodes lack something that a delivery may need.

@@ -10,7 +10,7 @@ import { findSmtpPorts } from "../model/smtpPorts";
 import { queryNodes } from "../../pacemaker/nodes/onEach";
 import { asPacemakerError, findNodeByName, type NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { readPostfixSettings } from "../service/instance";
-import { findSystemdUnitName } from "./strandedMail";
+import { findSystemdUnitName } from "../../pacemaker/model/unit";
 
 /** A move of Postfix, or of its address, to another node. */
 export interface PostfixMove {

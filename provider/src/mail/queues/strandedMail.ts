@@ -6,8 +6,6 @@ import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import type { Connection } from "../../common/connection";
 import { quoteArgv } from "../../common/quote";
 import { PacemakerError } from "../../common/errors";
-import type { Cib } from "../../pacemaker/model/cib";
-import { shortUnitName } from "../../pacemaker/model/unit";
 import { formatPostfixCommand, postfixInstanceOfUnit, instanceOption } from "../model/instance";
 import { describeQueue, countQueuedMessages, toQueueCounts, type Queue, type QueueStatus } from "./model/queues";
 import { readQueues, type Queues } from "./queues";
@@ -127,12 +125,6 @@ export function formatDeliveryRemedy(instance: string, stranded: readonly (reado
     `To deliver it first, ${steps.join("; ")}.` +
     (releases.length > 0 ? ` Mail on hold is not delivered until you run ${releases.join(" and ")}.` : "")
   );
-}
-
-/** Returns the short name of a resource's systemd unit, or undefined if it is not a systemd resource in the CIB. */
-export function findSystemdUnitName(cib: Cib, id: string): string | undefined {
-  const [, unit] = /^systemd:(.+)$/.exec(cib.primitives.get(id)?.agent ?? "") ?? [];
-  return unit === undefined ? undefined : shortUnitName(unit);
 }
 
 /** Converts the queues to a resource output, sorted by node. Nodes whose queue could not be read are left out. */

@@ -4,10 +4,11 @@ import { primitivesDeclared } from "../../engine/manifest/queries";
 import type { Cib } from "../../pacemaker/model/cib";
 import { readQueues } from "../queues/queues";
 import { assertSpoolIsEmpty } from "../spool/inspect";
-import { locateSpool, mountDirectoryOf } from "../spool/model/locate";
+import { locateSpool } from "../spool/model/locate";
 import { instanceRunBy } from "../model/stacks";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { Inputs } from "../../resources/group/schema";
+import { mountDirectoryOf } from "../../pacemaker/model/agent";
 
 /**
  * Returns the ids of these spools. Each must stop while it is still in the group, so that Pacemaker stops Postfix before

@@ -1,6 +1,5 @@
 /** The Postfix-specific checks that run before a ResourceGroup is created or updated. */
 import type { Observation } from "../../pacemaker/cib/observation";
-import { assertNotUsedByPostfix } from "./usedByPostfix";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { Inputs } from "../../resources/group/schema";
 import { checkDepartingSpools } from "./departingSpools";
@@ -20,15 +19,4 @@ export async function checkQueuedMail(
 ): Promise<string[]> {
   await assertHotToColdStrandsNoMail(session, observation, inputs, previous);
   return checkDepartingSpools(session, observation.cib, inputs, previousMembers);
-}
-
-/** Throws if a required service leaves the group while Postfix still uses it. */
-export async function checkDepartingServices(
-  session: ClusterSession,
-  observation: Observation,
-  { members }: Inputs,
-  previous: Inputs | undefined,
-): Promise<void> {
-  const noLongerRequired = (previous?.requires ?? []).filter((id) => !members.includes(id));
-  await assertNotUsedByPostfix(session, observation, noLongerRequired, members);
 }

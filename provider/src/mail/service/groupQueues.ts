@@ -5,7 +5,8 @@ import type { CommonInputs } from "../../engine/manifest/inputs";
 import type { Cib } from "../../pacemaker/model/cib";
 import { hotStandbyAddresses, type StandbyMembers } from "../../pacemaker/model/hotStandby";
 import type { ClusterStatus } from "../../pacemaker/model/status";
-import { assertNoMailStranded, findSystemdUnitName, type StrandedMail } from "../queues/strandedMail";
+import { assertNoMailStranded, type StrandedMail } from "../queues/strandedMail";
+import { findSystemdUnitName } from "../../pacemaker/model/unit";
 
 /** The inputs of a ResourceGroup that the checks for stranded mail need. */
 interface GroupWithMail extends CommonInputs, StandbyMembers {

@@ -5,7 +5,6 @@ import { printable } from "../../common/toolOutput";
 import { holdsUnknown } from "../../engine/lifecycle/schema";
 import { primitivesDeclared } from "../../engine/manifest/queries";
 import type { KnownProgram } from "../../engine/manifest/knownProgram";
-import { filesystemAgent } from "../spool/model/locate";
 import { findListeningProblems } from "../model/listening";
 import { postfixInstanceOfUnit } from "../model/instance";
 import { findSmtpPorts } from "../model/smtpPorts";
@@ -13,6 +12,7 @@ import type { PostfixSetup } from "../comparison/model/sync";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { readPlannedSetups } from "../configuration/plannedPostfix";
 import type { Inputs } from "../../resources/group/schema";
+import { filesystemAgent } from "../../pacemaker/model/agent";
 
 interface Members {
   readonly addresses: readonly string[];

@@ -6,17 +6,12 @@ import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import type { CommonInputs } from "../../engine/manifest/inputs";
 import { readQueues, readQueuesOf, type Queues } from "../queues/queues";
-import {
-  queuesOutput,
-  assertNoMailStranded,
-  findSystemdUnitName,
-  warnOfStrandedMail,
-  type StrandedMail,
-} from "../queues/strandedMail";
+import { queuesOutput, assertNoMailStranded, warnOfStrandedMail, type StrandedMail } from "../queues/strandedMail";
 import type { Cib } from "../../pacemaker/model/cib";
 import type { ClusterStatus } from "../../pacemaker/model/status";
 import { postfixInstanceOfUnit } from "../model/instance";
 import { countQueuedMessages, type Queue } from "../queues/model/queues";
+import { findSystemdUnitName } from "../../pacemaker/model/unit";
 
 /** The inputs and outputs of a SystemdResource that concern mail queues. */
 export interface MailQueueState extends CommonInputs {

@@ -6,9 +6,9 @@ import { inspectPostfix, findServerUses } from "../../inspect/lint/collect/colle
 import { findUsesServedBy } from "../lint/owners";
 import type { ServerUse } from "../lint/uses";
 import { findQueuedFilters } from "../queues/queuedFilters";
-import { findSystemdUnitName } from "../queues/strandedMail";
 import { findPostfixStacks } from "../model/stacks";
 import type { ClusterSession } from "../../engine/session/clusterSession";
+import { findSystemdUnitName } from "../../pacemaker/model/unit";
 
 /**
  * A parameter that is only deleted from the program stays in main.cf, so this mistake is easy to make.

@@ -10,13 +10,14 @@ import { postfixInstanceOfUnit, shortInstanceName } from "../model/instance";
 import { readQueues } from "../queues/queues";
 import { assertNodesCanShareSpool, assertSpoolIsEmpty } from "./inspect";
 import type { StrandedMail } from "../queues/strandedMail";
-import { findSpool, mountDirectoryOf } from "./model/locate";
+import { findSpool } from "./model/locate";
 import { instanceRunBy } from "../model/stacks";
 import type { ClusterSession } from "../../engine/session/clusterSession";
+import { mountDirectoryOf } from "../../pacemaker/model/agent";
 
 type Attributes = Parameters<typeof asStrings>[0];
 
-interface SpoolInputs {
+export interface SpoolInputs {
   readonly resourceId: string;
   readonly agent: string;
   readonly options?: Attributes;

@@ -9,10 +9,11 @@ import type { Cib } from "../../pacemaker/model/cib";
 import { joiningBans } from "../../pacemaker/model/nodeSetup";
 import { countQueuedMessages, describeQueue } from "../queues/model/queues";
 import { findSpoolObstacle, inspectSpoolCommand, parseSpoolFacts, type SpoolFacts } from "./model/inspect";
-import { findSpool, locateSpool, mountDirectoryOf } from "./model/locate";
+import { findSpool, locateSpool } from "./model/locate";
 import { readQueue, type Queues } from "../queues/queues";
 import { formatDeliveryRemedy, formatHostOptions, type StrandedMail } from "../queues/strandedMail";
 import { quoteOutput } from "../../common/toolOutput";
+import { mountDirectoryOf } from "../../pacemaker/model/agent";
 
 /**
  * Verifies that the nodes can share a spool at the directory. If the cluster mounts nothing there yet, it also verifies

@@ -9,9 +9,9 @@ import {
   agentFolders,
   graceCheckPath,
   reprobeCommand,
-  startHookFiles,
   type AgentIds,
   type DrainSettings,
+  launcherPath,
 } from "../../resources/agents/files";
 import { Clone, type CloneArgs } from "../../resources/clone/clone";
 import type { ConnectionArgs } from "../../engine/sdk/connection";
@@ -22,6 +22,7 @@ import { SynchronizedFiles } from "../../resources/files/synchronizedFiles";
 import type { SystemdResource } from "../../resources/systemd/systemdResource";
 import { deriveFromId } from "./deriveFromId";
 import type { StackContext } from "./stackContext";
+import { postfixInstanceOfUnit, postfixServiceNames } from "../model/instance";
 
 /** What each agent takes from its SmtpStack. */
 export interface AgentOwner {
@@ -145,5 +146,24 @@ export function declareClonedAgent(
     `${agent.name}-clone`,
     { connection, adopt, resourceId, resource, ...(meta && { meta }) },
     { parent },
+  );
+}
+
+/**
+ * Returns the drop-ins with which the health check prepares an outdated node before Postfix starts there. Each name that
+ * the unit may have gets one.
+ */
+export function startHookFiles(ids: AgentIds, unit = "postfix"): Record<string, { content: string; mode: string }> {
+  const instance = postfixInstanceOfUnit(unit);
+  // "-" ignores a failure, and "+" runs the command as root outside the unit's sandbox.
+  const content = `# Installed by pulumi-pacemaker for the health check ${ids.check}. Do not edit.
+[Service]
+ExecStartPre=-+/usr/bin/env POSTFIX_UNIT=%n ${launcherPath(ids.check)} prepare
+`;
+  return Object.fromEntries(
+    (instance === undefined ? [] : postfixServiceNames(instance)).map((name) => [
+      `/etc/systemd/system/${name}.d/pulumi-pacemaker-${agentFilesId(ids)}.conf`,
+      { content, mode: "0644" },
+    ]),
   );
 }

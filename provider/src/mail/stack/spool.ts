@@ -1,7 +1,7 @@
 /** Validates the `spool` input of an SmtpStack, and declares the resources that implement it. */
 import * as pulumi from "@pulumi/pulumi";
 import { postfixInstanceOfUnit } from "../model/instance";
-import { defaultQueueDirectory, filesystemAgent, withoutTrailingSlash } from "../spool/model/locate";
+import { defaultQueueDirectory } from "../spool/model/locate";
 import { spoolNodeFiles } from "../spool/model/nodeFiles";
 import { Primitive } from "../../resources/primitive/primitive";
 import { SynchronizedFiles } from "../../resources/files/synchronizedFiles";
@@ -10,6 +10,7 @@ import { longerTimeouts, mountTimeouts } from "./longerTimeouts";
 import { declareReplication, replicatedMount } from "./replicatedSpool";
 import type { StackContext } from "./stackContext";
 import type { RequiredServiceArgs, SpoolArgs } from "./stackArgs";
+import { filesystemAgent, withoutTrailingSlash } from "../../pacemaker/model/agent";
 
 export const spoolFields: readonly string[] = [
   "device",

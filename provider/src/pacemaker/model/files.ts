@@ -178,3 +178,8 @@ export function isPackageFile(path: string): boolean {
 
 /** The folder on each node that has the revisions of the rollouts. See pacemaker/nodes/fileRevisions.ts. */
 export const revisionFolder = "/var/lib/pulumi-pacemaker-files";
+
+export const maintainedTablesSection = "docs/postfix/configuration.md#tables-that-a-program-maintains";
+
+/** Follows a sentence which says that an update discards the content of a file. */
+export const maintainedTableHint = `If cron or a list manager maintains a table, do not declare it: see ${maintainedTablesSection}`;

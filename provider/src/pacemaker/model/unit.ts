@@ -1,4 +1,5 @@
 /** Parses the output of systemctl about systemd units, and converts between the forms of unit names. */
+import type { Cib, Primitive } from "./cib";
 
 /**
  * Maps each setting by which one unit starts another to the reverse property on the started unit. systemd before 249
@@ -257,4 +258,14 @@ export function shortAgentName(agent: string): string {
  */
 export function shortUnitName(name: string): string {
   return name.replace(/(?<=.)\.service$/, "");
+}
+
+export function systemdUnitOf({ agent }: Pick<Primitive, "agent">): string | undefined {
+  return /^(?:systemd|service):(.+)$/.exec(agent)?.[1];
+}
+
+/** Returns the short name of a resource's systemd unit, or undefined if it is not a systemd resource in the CIB. */
+export function findSystemdUnitName(cib: Cib, id: string): string | undefined {
+  const [, unit] = /^systemd:(.+)$/.exec(cib.primitives.get(id)?.agent ?? "") ?? [];
+  return unit === undefined ? undefined : shortUnitName(unit);
 }

@@ -7,7 +7,6 @@ import { contentDigest, type DesiredFile } from "../../pacemaker/model/files";
 import { ocfProviderName } from "../../pacemaker/model/healthCheck";
 import { stackAgentId } from "../../pacemaker/model/stackAgents";
 import { programOf } from "../../node/program";
-import { postfixInstanceOfUnit, postfixServiceNames } from "../../mail/model/instance";
 
 const agentFolder = `/usr/lib/ocf/resource.d/${ocfProviderName}`;
 const libraryFolder = `/usr/lib/ocf/lib/${ocfProviderName}`;
@@ -96,25 +95,6 @@ export function agentFiles(
     ...(hasGrace && { [graceCheckPath(ids)]: { content: reference("graceCheck"), mode: "0644" } }),
     ...Object.fromEntries(launchers),
   };
-}
-
-/**
- * Returns the drop-ins with which the health check prepares an outdated node before Postfix starts there. Each name that
- * the unit may have gets one.
- */
-export function startHookFiles(ids: AgentIds, unit = "postfix"): Record<string, { content: string; mode: string }> {
-  const instance = postfixInstanceOfUnit(unit);
-  // "-" ignores a failure, and "+" runs the command as root outside the unit's sandbox.
-  const content = `# Installed by pulumi-pacemaker for the health check ${ids.check}. Do not edit.
-[Service]
-ExecStartPre=-+/usr/bin/env POSTFIX_UNIT=%n ${launcherPath(ids.check)} prepare
-`;
-  return Object.fromEntries(
-    (instance === undefined ? [] : postfixServiceNames(instance)).map((name) => [
-      `/etc/systemd/system/${name}.d/pulumi-pacemaker-${agentFilesId(ids)}.conf`,
-      { content, mode: "0644" },
-    ]),
-  );
 }
 
 /**

@@ -2,9 +2,8 @@
 import { PacemakerError } from "../../common/errors";
 import { groupEntries } from "../../common/groups";
 import type { FilesNode } from "../../engine/files/inspect";
-import { digestOf, isPackageFile } from "../../pacemaker/model/files";
+import { digestOf, isPackageFile, maintainedTableHint } from "../../pacemaker/model/files";
 import type { DesiredFiles } from "../../pacemaker/plan/files";
-import { maintainedTableHint } from "../../mail/configuration/model/maintainedTables";
 
 /** Returns the user's files that exist with other content than they should have, and the tables with other entries. */
 export function findRewrittenPaths({ files, builds }: DesiredFiles, { inspection }: FilesNode): string[] {

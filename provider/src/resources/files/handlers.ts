@@ -10,11 +10,9 @@ import { checkPlaceholders, command, fileMap, folderList } from "./schema";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { isLauncher, packageOfLauncher, reprobedIds, withSource } from "../agents/files";
 import { findInheritedLaunchers, removeFormerLibraries, reprobesOn } from "../agents/upgrade";
-import { recordPartlyKnownFiles } from "../../mail/configuration/plannedPostfix";
 import { describeKeptFiles, reportingLeftovers, type Leftovers } from "./leftovers";
 import { isProperties, type Properties } from "../../engine/manifest/inputs";
 import { isPackageFile } from "../../pacemaker/model/files";
-import { readersOfFiles } from "../../mail/model/fileReaders";
 import { changeKey } from "../../engine/lifecycle/context";
 import { keepCopies } from "../../engine/files/copies";
 import type { FilesNode } from "../../engine/files/inspect";
@@ -53,10 +51,6 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
   declaredInputs: (state, news) => ({ ...state, files: withoutFormerDefaults(state.files, news?.files, fileDefaults) }),
   ...lifecycle,
   outsideCib: { ...lifecycle.outsideCib!, installedAgents: ({ activate }) => reprobedIds(activate) },
-  async validate({ session, inputs }) {
-    recordPartlyKnownFiles(session, "synchronizedFiles", inputs);
-    return undefined;
-  },
   async preflight(request) {
     const { session, inputs, previous } = request;
     if (reprobedIds(inputs.activate).length === 0) return lifecycle.preflight?.(request);
@@ -157,7 +151,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     resource: resourceId,
     fileSet: {
       key: `synchronizedFiles-${resourceId}`,
-      readers: readersOfFiles(service, Object.keys(inputs.files), activate),
+      readers: session.service.stacks.readersOfFiles(service, Object.keys(inputs.files), activate),
     },
     isFromUser,
     active: service,

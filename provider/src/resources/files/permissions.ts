@@ -5,14 +5,10 @@ import { isProperties, type Properties } from "../../engine/manifest/inputs";
 import { padFileMode, type DesiredFile } from "../../pacemaker/model/files";
 import {
   hasPrivateKey,
-  mapDefaults,
-  postfixFileDefaults,
   withPermissions,
   type DeclaredFile,
   type PermissionDefaults,
 } from "../../pacemaker/plan/permissions";
-import { resolvePostfixPath, type DeclaredPostfix } from "../../mail/configuration/model/desiredFiles";
-import { builtTableExtensions } from "../../mail/configuration/model/maps";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 
 const fields = ["owner", "group", "mode"] as const;
@@ -78,25 +74,4 @@ export function describeSecretFiles(written: readonly (readonly [FilesNode, Desi
     .filter(([, { secrecy }]) => secrecy)
     .map(([at, file]) => [describe(at, file), at.node] as const);
   return [...groupEntries(texts)].map(([text, nodes]) => `on ${nodes.join(", ")}, ${text}`);
-}
-
-/** Returns a configuration whose maps and files have their permissions on the first of the nodes. */
-export function withPostfixPermissions(
-  session: ClusterSession,
-  key: string,
-  postfix: DeclaredPostfix,
-  nodes: readonly FilesNode[],
-): DeclaredPostfix {
-  const complete = (input: "maps" | "files", defaults: PermissionDefaults, extensions?: readonly string[]) =>
-    Object.fromEntries(
-      Object.entries(postfix[input]).map(([name, file]) => {
-        const declared = { ...file, path: resolvePostfixPath(postfix.folder, name) };
-        return [name, permittedFile(session, [key, input, name], declared, defaults, nodes, extensions)];
-      }),
-    );
-  return {
-    ...postfix,
-    maps: complete("maps", mapDefaults, builtTableExtensions),
-    files: complete("files", postfixFileDefaults),
-  };
 }

@@ -13,17 +13,15 @@ import {
   placeKey,
 } from "../../pacemaker/model/addresses";
 import type { Cib } from "../../pacemaker/model/cib";
-import { networkKey } from "../../pacemaker/model/network";
+import { networkKey, sameAddress } from "../../pacemaker/model/network";
 import { sameOption } from "../../pacemaker/model/options";
 import { parsePrefix } from "../../pacemaker/model/values";
 import { withoutDroppedGateMarks } from "../../engine/changes/gate";
 import type { DeclaredPrimitive } from "../../pacemaker/plan/primitive";
 import { assertAgentAcceptsOptions } from "../../inspect/preflight/agents";
 import type { ClusterSession } from "../../engine/session/clusterSession";
-import { verifyStarted } from "../primitive/verify";
 import { checkEarlyTakeover } from "./earlyTakeover";
 import { toDeclaredPrimitive } from "./plan";
-import { assertOldAddressIsUnused } from "../../mail/service/oldAddress";
 import type { Inputs } from "./schema";
 import { previewAddressTakeover } from "./takeover";
 
@@ -50,7 +48,9 @@ export async function checkOnNodes(session: ClusterSession, observation: Observa
       resourceId,
       "this change will give the address a stickiness of 1, so that it stays when another node returns.",
     );
-  await assertOldAddressIsUnused(session, observation, inputs);
+  const oldIp = observation.cib.primitives.get(inputs.resourceId)?.options.ip;
+  if (oldIp !== undefined && !sameAddress(oldIp, inputs.ip))
+    await session.service.address.assertUnused(session, observation, inputs.resourceId, oldIp);
   const options = optionsToValidate(observation.cib, toDeclaredPrimitive(inputs));
   // If a cluster resource creates the interface, possibly in this run, the nodes may not have it yet, and the agent
   // cannot validate the options.
@@ -82,7 +82,7 @@ export async function checkHealth(
 ): Promise<void> {
   if (started && !isInNetworkNamespace({ options: asStrings(inputs.options) }))
     await checkAddresses(session, started.node, [{ resource: inputs.resourceId, ...inputs }]);
-  await verifyStarted(session, inputs, started);
+  await session.service.address.verifyStarted(session, inputs, started);
 }
 
 /** Returns all the options that the primitive will have after the change, or undefined if none of them changes. */

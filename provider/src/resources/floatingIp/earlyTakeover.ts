@@ -15,8 +15,8 @@ import {
 } from "../../pacemaker/model/earlyTakeover";
 import { parsePlacement } from "../../pacemaker/model/placement";
 import type { PcsCommand } from "../../pacemaker/pcs/commands";
-import { findTiedIds } from "../../mail/queues/model/drainTies";
 import type { ClusterSession } from "../../engine/session/clusterSession";
+import { findTiedIds } from "../../pacemaker/model/ties";
 
 interface Address {
   readonly resourceId: string;

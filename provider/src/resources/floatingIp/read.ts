@@ -13,7 +13,6 @@ import { readMonitorInterval, readTimeouts } from "../../pacemaker/plan/operatio
 import { readMetaState } from "../../pacemaker/plan/primitive";
 import { importedMemberInputs, importedValues } from "../primitive/importedInputs";
 import { readOptions } from "../primitive/optionSpellings";
-import { verifyOnRefresh } from "../primitive/verify";
 import { readWaitForFencing } from "./earlyTakeover";
 import type { State } from "./schema";
 
@@ -41,7 +40,7 @@ export async function readAddress({ session, state, isInputsOnly }: ReadRequest<
     isInputsOnly ||
     !isHealthy ||
     state.group !== undefined ||
-    (await verifyOnRefresh(session, state, { node, cib, status }));
+    (await session.service.address.verifyOnRefresh(session, state, { node, cib, status }));
   return {
     ...state,
     ip: sameAddress(primitive.options.ip ?? "", state.ip) ? state.ip : (primitive.options.ip ?? ""),

@@ -22,7 +22,6 @@ import { dependencyTimeoutSeconds, waitForDependencies } from "../../engine/chan
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { Applied, ChangeRequest } from "../../engine/lifecycle/resourceType";
 import { adoptionBaseline, desiredGroup, planColdGroup, toDeclaredGroup, withWaitingMembersInError } from "./plan";
-import { checkDepartingServices, checkQueuedMail } from "../../mail/service/groupChecks";
 import { startMembersThatLeft } from "./formerMembers";
 import type { GroupState, Inputs, State } from "./schema";
 
@@ -37,8 +36,15 @@ export async function applyGroup({
   const { cib, status } = observation;
   const wanted = desiredGroup(session, cib, inputs);
   const baseline = previous ? toDeclaredGroup(previous) : adoptionBaseline(inputs, cib);
-  const mustStopFirst = await checkQueuedMail(session, observation, inputs, previous, baseline?.members);
-  await checkDepartingServices(session, observation, inputs, previous);
+  const mustStopFirst = await session.service.group.checkChange(
+    session,
+    observation,
+    inputs,
+    previous,
+    baseline?.members,
+  );
+  const noLongerRequired = (previous?.requires ?? []).filter((id) => !members.includes(id));
+  await session.service.engine.assertNotUsed(session, observation, noLongerRequired, members);
   await confineNewMembers(session, resourceId, members, singletonsOf(wanted));
   if (inputs.standby === "hot" || previous?.standby === "hot") {
     const result = await applyHotStandby(

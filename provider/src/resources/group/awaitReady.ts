@@ -5,7 +5,6 @@ import { waitForClone } from "../../engine/waits/clone";
 import { waitForStart, type StartedResources } from "../../engine/waits/start";
 import { completeTakeover } from "../../engine/changes/takeover";
 import { finishHotToCold, awaitGroupInHotStandby } from "./hotStandby";
-import { verifyStarted } from "../primitive/verify";
 import type { Request } from "../../engine/lifecycle/resourceType";
 import { ownClone } from "../../engine/manifest/queries";
 import { groupedMembers } from "../../pacemaker/model/hotStandby";
@@ -57,5 +56,5 @@ async function checkMembers({ session, inputs }: Request<Inputs>, started: Start
       inputs.listeningPorts ?? [],
       addresses.map((address) => address.ip),
     );
-  if (running.length === inputs.members.length) await verifyStarted(session, inputs, started);
+  if (running.length === inputs.members.length) await session.service.address.verifyStarted(session, inputs, started);
 }

@@ -31,7 +31,6 @@ import { toDeclaredGroup } from "./plan";
 import { dissolveEveryNode, withoutCloneBindings } from "./everyNode";
 import { deleteHotStandby } from "./hotStandby";
 import { findSurvivors } from "./survivors";
-import { assertGroupStopStrandsNoMail } from "../../mail/service/groupQueues";
 import { isBeingReplaced } from "../../engine/lifecycle/replacements";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { DeleteRequest } from "../../engine/lifecycle/resourceType";
@@ -65,7 +64,7 @@ export async function deleteGroup({ session, state, isRollback }: DeleteRequest<
   // If all members are known to stay, nothing stops and no mail is stranded.
   const allStay = state.members.every((member) => survivors.staying.includes(member));
   if (isPermanent && !allStay && !keepsRunning) {
-    await assertGroupStopStrandsNoMail(session, cib, state);
+    await session.service.group.assertStopLosesNothing(session, cib, state);
     session.journal.checks.recordMailQueuesChecked(state.members);
   }
   const mayStopSurvivor = [...survivors.staying, ...survivors.uncertain].some(

@@ -5,8 +5,6 @@ import type { ChangeRequest } from "../../engine/lifecycle/resourceType";
 import { groupPreviewCommands } from "../../engine/preview/resourcePreview";
 import { assertGroupUnreferenced } from "./declaredReferences";
 import { adoptionBaseline, desiredGroup, toDeclaredGroup, withWaitingMembersInError } from "./plan";
-import { checkQueuedMail } from "../../mail/service/groupChecks";
-import { checkPostfixListens } from "../../mail/service/listening";
 import type { Inputs } from "./schema";
 
 export async function preflightGroup({
@@ -17,8 +15,14 @@ export async function preflightGroup({
   const { cib, status } = await observeShared(session);
   const previousOfSameObject = previousIfSameObject(inputs, previous);
   assertGroupUnreferenced(session, cib, toDeclaredGroup(inputs));
-  await checkQueuedMail(session, { cib, status }, inputs, previousOfSameObject, previousOfSameObject?.members);
-  if (!previous && !cib.groups.has(inputs.resourceId)) await checkPostfixListens(session, inputs);
+  await session.service.group.checkChange(
+    session,
+    { cib, status },
+    inputs,
+    previousOfSameObject,
+    previousOfSameObject?.members,
+  );
+  if (!previous && !cib.groups.has(inputs.resourceId)) await session.service.group.checkNew(session, inputs);
   withWaitingMembersInError(cib, inputs, () =>
     groupPreviewCommands(
       withoutReplaced(cib, inputs, previous),

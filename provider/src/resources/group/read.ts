@@ -8,7 +8,6 @@ import { hasStagedMark } from "../../pacemaker/marks/staged";
 import { stagedMark } from "../../pacemaker/model/markNames";
 import { hotStandbyParts } from "../../pacemaker/plan/hotStandby";
 import { isHotToColdUnfinished, hotStandbyActiveNode, detectStandbyMode, reportStandbyDrift } from "./hotStandby";
-import { verifyOnRefresh } from "../primitive/verify";
 import { readAttributes } from "../../pacemaker/plan/primitive";
 import type { ReadRequest } from "../../engine/lifecycle/resourceType";
 import { addressOf } from "./addresses";
@@ -46,7 +45,10 @@ export async function readGroup({ session, state, isInputsOnly }: ReadRequest<St
     (group?.members ?? []).some(
       (id) => state.members.includes(id) && hasStagedMark(cib.primitives.get(id) ?? { meta: {} }),
     );
-  const passesVerify = isInputsOnly || !isHealthy || (await verifyOnRefresh(session, state, { node, cib, status }));
+  const passesVerify =
+    isInputsOnly ||
+    !isHealthy ||
+    (await session.service.address.verifyOnRefresh(session, state, { node, cib, status }));
   return {
     ...state,
     standby: isHot ? standby : undefined,

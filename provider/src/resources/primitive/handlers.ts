@@ -3,7 +3,7 @@ import { z } from "zod";
 import { assertNoSecondManager } from "../../pacemaker/systemd/managers";
 import { findActiveNode } from "../../engine/waits/activeNode";
 import { assertOptionsMatchMetadata, findReloadableOptions } from "../../inspect/preflight/metadata";
-import { observeRecent, observeShared, type ClusterReader } from "../../pacemaker/cib/cibReader";
+import { type ClusterReader, observeShared } from "../../pacemaker/cib/cibReader";
 import { hasRecordedReplacement, sameIdReplacementInputs } from "../../engine/lifecycle/replacements";
 import { removeGateMarks } from "../../engine/changes/gate";
 import { assertAddressNotInUse } from "../../pacemaker/model/addresses";
@@ -20,16 +20,7 @@ import {
 import type { PrimitiveArgs, PrimitiveOutputs } from "./primitive";
 import { maxDisruptionSchema, objectSchema } from "../commonSchema";
 import { define, inputsOf } from "../../engine/lifecycle/define";
-import {
-  asStrings,
-  attributes,
-  checkOwnId,
-  id,
-  strandedMail,
-  text,
-  unit,
-  rejectInput,
-} from "../../engine/lifecycle/schema";
+import { asStrings, attributes, checkOwnId, id, strandedMail, text, unit } from "../../engine/lifecycle/schema";
 import { assertChangedAddressIsFree, declaredAddress } from "./declaredAddress";
 import { declaresGate, planGate, readGateMarks } from "./gate";
 import { importedMeta, importedValues } from "./importedInputs";
@@ -37,7 +28,6 @@ import { readOptions } from "./optionSpellings";
 import { primitiveLifecycle } from "./lifecycle";
 import { operationsSchema, declaredOperations } from "./operationsSchema";
 import { agentPaths } from "./agentPaths";
-import { checkSpool, declaredSpool, findUnfencedSpool } from "../../mail/spool/checks";
 import { PacemakerError } from "../../common/errors";
 
 const agent = text(`an agent as pcs spells it, such as "ocf:heartbeat:Filesystem" or "systemd:nginx"`, (value) =>
@@ -54,16 +44,7 @@ const schema = inputsOf<PrimitiveArgs>()({
   strandedMail: strandedMail.optional(),
   ...maxDisruptionSchema,
   ...objectSchema,
-})
-  .superRefine(checkOwnId)
-  .superRefine((inputs, context) => {
-    if (inputs.spoolOf !== undefined && !declaredSpool(inputs))
-      rejectInput(
-        context,
-        ["spoolOf"],
-        `must be a unit of Postfix, and needs the agent "ocf:heartbeat:Filesystem" with the option "directory"`,
-      );
-  });
+}).superRefine(checkOwnId);
 
 type Inputs = z.output<typeof schema>;
 
@@ -97,23 +78,6 @@ export const primitive = define<PrimitiveOutputs>()({
   }),
 
   ...lifecycle,
-
-  validate: async ({ session, inputs }) =>
-    session && inputs.spoolOf !== undefined ? findUnfencedSpool(session.program) : undefined,
-
-  async preflight(request) {
-    await lifecycle.preflight(request);
-    const { session, inputs, previous } = request;
-    if (inputs.spoolOf !== undefined) await checkSpool(session, await observeShared(session), inputs, previous, true);
-  },
-
-  async apply(request) {
-    const { session, inputs, previous } = request;
-    // A dry run may reach the spool before the properties that enable fencing. The preflight check has covered it.
-    if (inputs.spoolOf !== undefined && !session.isShadow)
-      await checkSpool(session, await observeRecent(session), inputs, previous, false);
-    return lifecycle.apply(request);
-  },
 
   async delete(request) {
     await deletePrimitive(request);

@@ -16,7 +16,6 @@ import { resolveOriginalValues, transferOriginalValue, withoutMarked } from "./o
 import { adopt, asStrings, attributes, connection, id } from "../../engine/lifecycle/schema";
 import { pickKeysOf, keysWithEqualValues, settingsLifecycle } from "./lifecycle";
 import { sameIdReplacementInputs, predecessorOf } from "../../engine/lifecycle/replacements";
-import { findUnfencedSpool } from "../../mail/spool/checks";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 
 const reservedReason = "it is set by Pacemaker or by the cluster setup";
@@ -127,7 +126,6 @@ export const clusterProperties = define<SettingsOutputs>()({
     });
   },
   ...lifecycle,
-  validate: async ({ session }) => session && findUnfencedSpool(session.program),
 
   cibSection: "crm_config",
   importedOutputs: ({ properties }) => ({ before: asStrings(properties) }),

@@ -17,9 +17,6 @@ import {
 } from "../../engine/changes/member";
 import { checkCrashReport, withCrashReport } from "./crashReport/apply";
 import { deriveChange, desiredPrimitive, planUnit, registrationOf, unitOfAgent } from "./plan";
-import { recordVerifySync } from "../../mail/service/acceptedDifferences";
-import { checkPlannedPostfix, checkPostfix, checkSpoolOnNewNodes } from "../../mail/service/checks";
-import { assertUnitChangeStrandsNoMail, readQueuesOutput } from "../../mail/service/mailQueues";
 import type { Inputs, State, UnitState } from "./schema";
 import { findServiceNode, withoutNode } from "./takeover";
 
@@ -27,7 +24,8 @@ export async function applyUnit(
   request: ChangeRequest<Inputs, State | undefined>,
 ): Promise<Applied<Partial<UnitState>>> {
   const { session, inputs, previous } = request;
-  if (previous && session.connection.membershipId !== undefined) await checkSpoolOnNewNodes(session, inputs);
+  if (previous && session.connection.membershipId !== undefined)
+    await session.service.unit.checkNewNodes(session, inputs);
   const batchSlot = reserveBatchSlot(session);
   try {
     return await registerUnit(request, batchSlot);
@@ -45,7 +43,7 @@ async function registerUnit(
   // Every node will be queried, so connect to all of them while the CIB is read from the first.
   void connectToAllHosts(session);
   const before = await awaitHandover(session, inputs);
-  await assertUnitChangeStrandsNoMail(session, before.cib, inputs, previous);
+  await session.service.unit.assertChangeLosesNothing(session, before.cib, inputs, previous);
   const units =
     session.journal.checks.takeUnit(resourceId, before.cib) ??
     (await findUnit(
@@ -56,7 +54,7 @@ async function registerUnit(
       inputs.followWrapper === true,
       session.reporter.warnOnce,
     ));
-  await (session.isShadow && !previous ? checkPlannedPostfix : checkPostfix)(
+  await (session.isShadow && !previous ? session.service.unit.checkPlanned : session.service.unit.check)(
     session,
     before.status,
     inputs,
@@ -78,7 +76,7 @@ async function registerUnit(
   // A unit that goes on running needs the same reload as one that Pacemaker runs already.
   const registration = { ...registrationOf(agent, wanted, units.unit), ...(servingNode && { isRegistered: true }) };
   const crashReport = await checkCrashReport(session, inputs, previous, registration, session.reporter.warnOnce);
-  const queues = readQueuesOutput(session, [...units.starters.keys()], units.unit);
+  const serviceOutputs = session.service.unit.readOutputs(session, [...units.starters.keys()], units.unit);
   const disableUnitHook = stopAndDisableUnitHook(session, inputs, withoutNode(units, servingNode));
   session.journal.created.recordDisabledUnit(resourceId, disableUnitHook);
   const change = async () => {
@@ -107,14 +105,14 @@ async function registerUnit(
     return recordAppliedMember(session, cib, inputs);
   };
   const outcome = await withCrashReport(session, crashReport, change);
-  await recordVerifySync(session, inputs, previous, before.cib);
+  await session.service.unit.afterApply(session, inputs, previous, before.cib);
   const { existed, isStaged } = outcome.result;
   const pendingNodes = [...new Set([...units.pendingNodes, ...outcome.pendingNodes])];
   return {
     existed,
     isStaged,
     outputs: {
-      ...(await queues),
+      ...(await serviceOutputs),
       // Recorded even if the unit fails to start, because the next change needs to know which unit to stop.
       registeredUnit: registration.unit,
       ...(pendingNodes.length > 0 ? { pendingNodes } : {}),

@@ -5,7 +5,6 @@ import { observeRecent } from "../../pacemaker/cib/cibReader";
 import type { Request } from "../../engine/lifecycle/resourceType";
 import { isInHotStandbyClone } from "../../pacemaker/model/hotStandby";
 import { joinOnceStarted } from "../../engine/changes/requiredService";
-import { verifyStarted } from "../primitive/verify";
 import { unitOfAgent } from "./plan";
 import type { Inputs, UnitState } from "./schema";
 
@@ -18,7 +17,7 @@ export async function awaitUnitReady({ session, inputs }: Request<Inputs>): Prom
   // The resource may still be in its group's hot standby clone, although it no longer declares a group.
   if (inputs.group !== undefined || isInHotStandbyClone(cib, resourceId)) {
     const started = await waitForMember(session, resourceId, group);
-    await verifyStarted(session, inputs, started);
+    await session.service.address.verifyStarted(session, inputs, started);
     return { registeredUnit };
   }
   const started = await waitForStart(session, resourceId, [resourceId]);

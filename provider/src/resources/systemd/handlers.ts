@@ -8,7 +8,6 @@ import { unitPaths } from "../primitive/agentPaths";
 import { applyUnit } from "./apply";
 import { awaitUnitReady } from "./awaitReady";
 import { deleteUnit } from "./delete";
-import { postfixHooks } from "../../mail/service/hooks";
 import { preflightUnit } from "./preflight";
 import { previewUnitChange } from "./preview";
 import { importUnit, readUnit } from "./read";
@@ -35,6 +34,4 @@ export const systemdResource = define<UnitState>()({
   read: readUnit,
   importPrimitive: importUnit,
   delete: deleteUnit,
-
-  ...postfixHooks,
 });

@@ -11,8 +11,6 @@ import { planPrimitive } from "../../pacemaker/plan/primitive";
 import { warmUpConnections } from "../../engine/preview/warmUp";
 import { checkCrashReport, describeCrashReport } from "./crashReport/apply";
 import { deriveChange, desiredPrimitive, isSameUnit, registrationOf, toDeclaredPrimitive } from "./plan";
-import { checkPlannedPostfix, checkPostfix, warnOfChangedPostfix } from "../../mail/service/checks";
-import { assertUnitChangeStrandsNoMail } from "../../mail/service/mailQueues";
 import type { Inputs } from "./schema";
 import { checkServiceTakeover } from "./takeover";
 
@@ -27,7 +25,7 @@ export async function preflightUnit({
   const { resourceId, followWrapper } = inputs;
   const previousOfSameObject = previousIfSameObject(inputs, previous);
   const cibWithoutReplaced = withoutReleasingResources(session, withoutReplaced(cib, inputs, previous), inputs);
-  await assertUnitChangeStrandsNoMail(session, cib, inputs, previousOfSameObject);
+  await session.service.unit.assertChangeLosesNothing(session, cib, inputs, previousOfSameObject);
   // The create follows at once, so it can use the result of this check.
   const isCreatedNext =
     session.pulumi.engine?.isUpdating() === true && !cib.primitives.has(resourceId) && cibWithoutReplaced === cib;
@@ -42,9 +40,14 @@ export async function preflightUnit({
     isQuiet ? ignoreWarning : session.reporter.warnOnce,
   );
   if (isCreatedNext) session.journal.checks.recordUnit(resourceId, cib, units);
-  await (previous ? checkPostfix : checkPlannedPostfix)(session, status, inputs, units.unit);
+  await (previous ? session.service.unit.check : session.service.unit.checkPlanned)(
+    session,
+    status,
+    inputs,
+    units.unit,
+  );
   await checkServiceTakeover(session, cib, inputs, units, !previous);
-  await warnOfChangedPostfix(session, inputs, previous);
+  await session.service.unit.warnOfChange(session, inputs, previous);
   const wanted = toDeclaredPrimitive(inputs, units.unit, units.declared);
   const { agent, baseline, isOtherUnit } = deriveChange(cibWithoutReplaced, inputs, previousOfSameObject, wanted);
   // The result is discarded: the plan throws if there is a conflict.

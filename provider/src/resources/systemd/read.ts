@@ -8,7 +8,6 @@ import { readMonitorInterval, readTimeouts } from "../../pacemaker/plan/operatio
 import { readMetaState } from "../../pacemaker/plan/primitive";
 import { importedMemberInputs } from "../primitive/importedInputs";
 import { unitOfAgent } from "./plan";
-import { refreshPostfix } from "../../mail/service/refresh";
 import type { State } from "./schema";
 import { readUnitDrift } from "./unitDrift";
 
@@ -17,10 +16,10 @@ export async function readUnit({ session, state, isInputsOnly }: ReadRequest<Sta
   const primitive = cib.primitives.get(state.resourceId);
   if (!primitive?.agent.startsWith("systemd:")) return undefined;
   const registeredUnit = unitOfAgent(primitive.agent);
-  const postfixOutputs = isInputsOnly ? {} : await refreshPostfix(session, state, status);
+  const serviceOutputs = isInputsOnly ? {} : await session.service.unit.refresh(session, state, status);
   return {
     ...state,
-    ...postfixOutputs,
+    ...serviceOutputs,
     drift: isInputsOnly ? state.drift : await readUnitDrift(session, status, { ...state, registeredUnit }),
     unit: registeredUnit === state.registeredUnit ? state.unit : registeredUnit,
     registeredUnit,

@@ -3,10 +3,9 @@ import type { UnitOnNodes } from "../../pacemaker/systemd/findUnit";
 import { findNodeOfNewGroup } from "../../engine/lifecycle/servingNode";
 import { servingNodeOf } from "../../pacemaker/marks/serving";
 import type { Cib } from "../../pacemaker/model/cib";
-import { hasPostfixOfUnit } from "../../mail/model/stacks";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { previewTakeover, type NewResource } from "../primitive/takeover";
-import { assertSamePostfix } from "../../mail/service/setup";
+import type { Inputs } from "./schema";
 
 /** Returns the node that runs the unit of a new group member, and has an address of that group. */
 export async function findServiceNode(
@@ -23,19 +22,20 @@ export async function findServiceNode(
 
 /**
  * @param isNew whether the program did not have the service before
- * @throws PacemakerError (conflict) if a Postfix comes under the cluster's control, running or not, and the nodes would
- *   treat mail differently.
+ * @throws PacemakerError (conflict) if a service comes under the cluster's control, running or not, and the nodes would
+ *   serve differently.
  */
 export async function checkServiceTakeover(
   session: ClusterSession,
   cib: Cib,
-  service: NewResource & Parameters<typeof assertSamePostfix>[1],
+  service: NewResource & Pick<Inputs, "connection" | "unit">,
   units: UnitOnNodes,
   isNew: boolean,
 ): Promise<void> {
   const node = await findServiceNode(session, cib, service, units);
-  const isAdded = isNew && !cib.primitives.has(service.resourceId) && !hasPostfixOfUnit(cib, units.unit);
-  if (isAdded || node !== undefined) await assertSamePostfix(session, service, node);
+  const isAdded =
+    isNew && !cib.primitives.has(service.resourceId) && !session.service.unit.isInCluster(cib, units.unit);
+  if (isAdded || node !== undefined) await session.service.unit.assertSameOnNodes(session, service, node);
   if (node !== undefined) previewTakeover(session, service.resourceId, `${units.unit} serves on ${node} already`);
 }
 

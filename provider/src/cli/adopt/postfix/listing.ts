@@ -1,9 +1,9 @@
 /** Formats what the user must know about an adopted Postfix, for the terminal and for the head of the module. */
 import { groupEntries } from "../../../common/groups";
 import { printableName } from "../../../common/toolOutput";
-import { maintainedTableHint } from "../../../mail/configuration/model/maintainedTables";
 import type { AdoptedPostfix } from ".";
 import type { Note } from "./note";
+import { maintainedTableHint } from "../../../pacemaker/model/files";
 
 const headings: Readonly<Record<Note["topic"], string>> = {
   package: "Packages that each node needs besides postfix:",

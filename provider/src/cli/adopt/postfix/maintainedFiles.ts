@@ -1,7 +1,8 @@
 /** Recognizes the tables that a program maintains. A declared copy would become outdated, and replace the newer one. */
-import { isVariableData, maintainedTablesSection } from "../../../mail/configuration/model/maintainedTables";
+import { isVariableData } from "../../../mail/configuration/model/maintainedTables";
 import type { NamedFile } from "./namedFiles";
 import { note, type Note } from "./note";
+import { maintainedTablesSection } from "../../../pacemaker/model/files";
 
 /** Returns the note for a file that stays out of the program for that reason. */
 export function explainMaintained({ path, jobs = [] }: Pick<NamedFile, "path" | "jobs">): Note | undefined {

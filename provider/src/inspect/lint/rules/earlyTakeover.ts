@@ -19,8 +19,8 @@ import { commandToRemoveMeta, resolveMeta } from "../../../pacemaker/model/inher
 import { isFalse } from "../../../pacemaker/model/placement";
 import { findProperty } from "../../../pacemaker/model/propertyNames";
 import { findResourcesThatNeedFencing } from "../../../pacemaker/model/startupFencing";
-import { findTiedIds } from "../../../mail/queues/model/drainTies";
 import { votingNodeNames, type LintEvidence, type LintProblem, type LintRule } from "../evidence";
+import { findTiedIds } from "../../../pacemaker/model/ties";
 
 export const earlyTakeoverRules = {
   "unsafe-takeover": (evidence) => [

@@ -1,10 +1,6 @@
 /** The advice for tables that cron or a list manager rewrites. A program must not declare them: it would undo that. */
 import type { SetupDifference } from "../../comparison/model/setupDifferences";
-
-export const maintainedTablesSection = "docs/postfix/configuration.md#tables-that-a-program-maintains";
-
-/** Follows a sentence which says that an update discards the content of a file. */
-export const maintainedTableHint = `If cron or a list manager maintains a table, do not declare it: see ${maintainedTablesSection}`;
+import { maintainedTablesSection, maintainedTableHint } from "../../../pacemaker/model/files";
 
 /** Whether a program probably writes the file, judging by its folder. */
 export const isVariableData = (path: string): boolean => /^\/(var|run)\//.test(path);

@@ -4,8 +4,8 @@ import type { Cib, Primitive } from "../../../pacemaker/model/cib";
 import { sameAddress } from "../../../pacemaker/model/network";
 import { isNetworkOnly } from "../../../pacemaker/model/networkMembers";
 import { expandReferences } from "../../configuration/model/references";
-import { mountDirectoryOf } from "../../spool/model/locate";
 import type { PostfixSetup } from "../../comparison/model/sync";
+import { mountDirectoryOf } from "../../../pacemaker/model/agent";
 
 export const handicapKinds = ["storage", "route", "address", "relay"] as const;
 

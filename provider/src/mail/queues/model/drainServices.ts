@@ -12,7 +12,8 @@ import {
   shortInstanceName,
 } from "../../model/instance";
 import { unitsByRole } from "../../model/serverUnits";
-import { findSpool, mountDirectoryOf } from "../../spool/model/locate";
+import { findSpool } from "../../spool/model/locate";
+import { mountDirectoryOf } from "../../../pacemaker/model/agent";
 
 const unitOf = ({ agent }: Primitive): string | undefined => /^(?:systemd|service):(.+)$/.exec(agent)?.[1];
 

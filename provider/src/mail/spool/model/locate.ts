@@ -2,19 +2,11 @@
 import type { Cib, Primitive } from "../../../pacemaker/model/cib";
 import { defaultPostfixInstance, shortInstanceName } from "../../model/instance";
 import type { QueueStatus } from "../../queues/model/queues";
-
-export const filesystemAgent = "ocf:heartbeat:Filesystem";
+import { mountDirectoryOf } from "../../../pacemaker/model/agent";
 
 /** Returns the queue directory that an instance has unless its main.cf names another, by postmulti's convention. */
 export function defaultQueueDirectory(instance: string): string {
   return `/var/spool/postfix${instance === defaultPostfixInstance ? "" : `-${shortInstanceName(instance)}`}`;
-}
-
-export const withoutTrailingSlash = (path: string): string => path.replace(/(?<=.)\/+$/, "");
-
-/** Returns the directory at which a primitive mounts a file system, or undefined if it mounts none. */
-export function mountDirectoryOf({ agent, options }: Pick<Primitive, "agent" | "options">): string | undefined {
-  return agent === filesystemAgent && options.directory ? withoutTrailingSlash(options.directory) : undefined;
 }
 
 /** Returns the file system that is mounted at the queue directory or nearest above it, unless that one is cloned. */

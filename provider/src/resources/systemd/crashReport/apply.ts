@@ -219,7 +219,7 @@ async function undoInstall(session: ClusterSession, plan: CrashReportPlan): Prom
   const { resource, unit } = plan;
   if (unit === undefined) return;
   const nodes = plan.nodes.filter(({ at }) =>
-    crashReportFiles(resource, unit).every(({ path }) => at.inspection.files[path]?.sha256 === undefined),
+    crashReportFiles(session, resource, unit).every(({ path }) => at.inspection.files[path]?.sha256 === undefined),
   );
   await removeCrashReport({ ...plan, nodes }, [unit]).catch(() =>
     warnAboutRemainingFiles(session, resource, [unit], formatNodesWhere(plan, needsInstall)),

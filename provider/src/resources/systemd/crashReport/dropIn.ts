@@ -1,14 +1,12 @@
 /**
- * Builds the systemd drop-in and the script that notify Pacemaker as soon as a service exits. The drop-in of Postfix also
- * prepares its queue for a start.
+ * Builds the systemd drop-in and the script that notify Pacemaker as soon as a service exits. The service can add
+ * a script that runs before each start.
  */
 import type { DesiredFile } from "../../../pacemaker/model/files";
 import { fullUnitName } from "../../../pacemaker/model/unit";
 import { onFailShellFunction } from "../../../pacemaker/pcs/onFail";
-import { instanceShellFunctions, postfixInstanceOfUnit } from "../../../mail/model/instance";
-import { shellLibrary } from "../../../node/program";
-import { quoteArgv } from "../../../common/quote";
 import { readNodeScript } from "../../../common/nodeScripts";
+import type { ClusterSession } from "../../../engine/session/clusterSession";
 
 /** The script is killed after this time, because systemd cannot start the unit again while the script runs. */
 const reportTimeoutSeconds = 10;
@@ -29,31 +27,24 @@ export const dropInPath = (resource: string, unit: string): string =>
 /** The start goes on without the rest of the renewal after this time, because a start that times out has failed. */
 const renewalTimeoutSeconds = 5;
 
-/** Returns the script that keeps Postfix from returning the mail that has waited on a node for its start. */
-const renewalScript = (instance: string): string => `export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
-${instanceShellFunctions}
-${shellLibrary("idleMail.sh")}
-config=$(configOf ${quoteArgv([instance])}) && renewIdleMail "$config"
-`;
-
 /**
  * Returns the scripts and the drop-in for a unit. The scripts come first, so that they exist before the drop-in
  * refers to them.
  */
-export function crashReportFiles(resource: string, unit: string): DesiredFile[] {
+export function crashReportFiles({ service }: ClusterSession, resource: string, unit: string): DesiredFile[] {
   const script = `${baseName(resource)}.sh`;
   const renewal = `${baseName(resource)}.queue.sh`;
-  const instance = postfixInstanceOfUnit(unit);
+  const setup = service.unit.setupOf(unit);
   const header = `# Installed by pulumi-pacemaker for reportCrashes of ${resource}. Do not edit.`;
   const dropIn = [
     header,
     "[Service]",
     // Debian 12's Postfix unit turns GuessMainPID off. Unlike PIDFile, this setting does not depend on Postfix's
     // queue_directory.
-    ...(instance === undefined ? [] : ["GuessMainPID=yes"]),
+    ...(setup === undefined ? [] : ["GuessMainPID=yes"]),
     // "-" ignores a failure, and "+" runs the command as root outside the unit's sandbox. %n is the unit's name.
     `ExecStopPost=-+/usr/bin/timeout -s KILL ${reportTimeoutSeconds} /bin/sh ${folderOfFullUnit("%n")}/${script} ${resource} %n`,
-    ...(instance === undefined
+    ...(setup === undefined
       ? []
       : [`ExecStartPre=-+/usr/bin/timeout ${renewalTimeoutSeconds} /bin/sh ${folderOfFullUnit("%n")}/${renewal}`]),
   ];
@@ -64,9 +55,9 @@ export function crashReportFiles(resource: string, unit: string): DesiredFile[] 
       content: `${header}\n${onFailShellFunction()}\n${readNodeScript(__dirname, "report.sh")}`,
       ...access,
     },
-    ...(instance === undefined
+    ...(setup === undefined
       ? []
-      : [{ path: `${dropInFolder(unit)}/${renewal}`, content: `${header}\n${renewalScript(instance)}`, ...access }]),
+      : [{ path: `${dropInFolder(unit)}/${renewal}`, content: `${header}\n${setup.beforeStart}`, ...access }]),
     { path: dropInPath(resource, unit), content: `${dropIn.join("\n")}\n`, ...access },
   ];
 }

@@ -1,19 +1,18 @@
 /** Compares, installs and removes the files of `reportCrashes` on every node. */
-import type { ClusterReader } from "../../../pacemaker/cib/cibReader";
 import { PacemakerError } from "../../../common/errors";
 import { fullUnitName } from "../../../pacemaker/model/unit";
 import { onFailCommand } from "../../../pacemaker/pcs/onFail";
 import { isFilesPlanEmpty, planFiles, type FilesPlan } from "../../../pacemaker/plan/files";
-import { postfixInstanceOfUnit } from "../../../mail/model/instance";
 import { inspectFilesOnAllNodes, type FilesNode } from "../../../engine/files/inspect";
 import { formatFailedCommands, rollOut } from "../../../engine/files/rollout";
 import { deleteFiles } from "../../../engine/files/script";
 import { systemctl } from "../../../pacemaker/systemd/inspect";
 import { crashReportFiles, dropInFolder } from "./dropIn";
-import { trackPostfixMasterCommand, parseMainProcess, showMainProcessCommand, type MainProcess } from "./mainProcess";
+import { parseMainProcess, showMainProcessCommand, type MainProcess } from "./mainProcess";
+import type { ClusterSession } from "../../../engine/session/clusterSession";
 
 export interface CrashReportTarget {
-  readonly session: ClusterReader;
+  readonly session: ClusterSession;
   readonly resource: string;
   /** The systemd unit that should have the files, or undefined if none should. */
   readonly unit: string | undefined;
@@ -45,18 +44,18 @@ export interface CrashReportPlan extends CrashReportTarget {
 
 const daemonReload = [systemctl, "daemon-reload"];
 
-const crashReportPaths = (resource: string, unit: string): string[] =>
-  crashReportFiles(resource, unit).map(({ path }) => path);
+const crashReportPaths = (session: ClusterSession, resource: string, unit: string): string[] =>
+  crashReportFiles(session, resource, unit).map(({ path }) => path);
 
 export const needsInstall = ({ files, reloads }: CrashReportNodePlan): boolean => !isFilesPlanEmpty(files) || reloads;
 
 /** Works out which files each node needs to have installed or removed. Runs one read-only command per node. */
 export async function planCrashReport(target: CrashReportTarget): Promise<CrashReportPlan> {
   const { session, resource, unit, dropped, isRegistered, skipsReload } = target;
-  const desiredFiles = unit === undefined ? [] : crashReportFiles(resource, unit);
+  const desiredFiles = unit === undefined ? [] : crashReportFiles(session, resource, unit);
   const units = [...(unit === undefined ? [] : [unit]), ...dropped];
   const { nodes, down } = await inspectFilesOnAllNodes(session, resource, resource, {
-    paths: units.flatMap((unitName) => crashReportPaths(resource, unitName)),
+    paths: units.flatMap((unitName) => crashReportPaths(session, resource, unitName)),
     folders: units.map(dropInFolder),
     texts: [],
     owners: [],
@@ -64,7 +63,10 @@ export async function planCrashReport(target: CrashReportTarget): Promise<CrashR
   });
   const planNode = (at: FilesNode): CrashReportNodePlan => {
     const { files, reports } = at.inspection;
-    const mainProcess = parseMainProcess(unit ?? "", reports[0]?.words ?? "");
+    const mainProcess = parseMainProcess(
+      reports[0]?.words ?? "",
+      session.service.unit.setupOf(unit ?? "") !== undefined,
+    );
     const observedFiles = Object.entries(files).filter(([path]) => desiredFiles.some((file) => file.path === path));
     return {
       at,
@@ -74,7 +76,7 @@ export async function planCrashReport(target: CrashReportTarget): Promise<CrashR
       reloads:
         mainProcess === "after-reload" && isRegistered && !skipsReload && at.nodesRunning(resource).includes(at.node),
       dropped: dropped.filter((droppedUnit) =>
-        crashReportPaths(resource, droppedUnit).some((path) => files[path]?.sha256),
+        crashReportPaths(session, resource, droppedUnit).some((path) => files[path]?.sha256),
       ),
     };
   };
@@ -98,9 +100,9 @@ export async function installCrashReport(plan: CrashReportPlan): Promise<readonl
     }
     return [];
   }
-  const instance = isRegistered && !plan.skipsReload ? postfixInstanceOfUnit(unit) : undefined;
+  const setup = isRegistered && !plan.skipsReload ? session.service.unit.setupOf(unit) : undefined;
   // Every node checks for itself whether it needs the reload, because Postfix may have moved since the plan was made.
-  const argv = [daemonReload, ...(instance === undefined ? [] : [trackPostfixMasterCommand(unit, instance)])];
+  const argv = [daemonReload, ...(setup ? [setup.trackMainProcess] : [])];
   return rollOut(
     {
       resource,
@@ -111,10 +113,10 @@ export async function installCrashReport(plan: CrashReportPlan): Promise<readonl
     },
     outdatedNodes.map(({ at, files }) => ({
       at,
-      files: crashReportFiles(resource, unit),
+      files: crashReportFiles(session, resource, unit),
       paths: files.paths,
       builds: [],
-      all: crashReportPaths(resource, unit),
+      all: crashReportPaths(session, resource, unit),
     })),
   );
 }
@@ -132,7 +134,7 @@ export async function removeCrashReport(
     }
     const failed = await deleteFiles(at.target, at.node, {
       files: [],
-      paths: units.flatMap((unit) => crashReportPaths(resource, unit)),
+      paths: units.flatMap((unit) => crashReportPaths(session, resource, unit)),
       folders: units.map(dropInFolder),
       activate: [daemonReload],
     });
