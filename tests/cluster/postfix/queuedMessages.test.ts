@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { inNamespace, stopNode, type Lab } from "../../../lab";
 import { quoteArgv } from "../../../provider/src/common/quote";
-import type { QueuedMessage } from "../../../provider/src/mail/queues/model/queuedMessages";
+import type { QueuedMessage } from "../../../provider/src/mail/queues/queuedMessages";
 import { eventually, freshLab, makeProject, oneSuite, smtpStack, succeeded, withOnly } from "../../../harness/cluster";
 import { checkLine, ours } from "../../../harness/commands/command";
 import { REPO } from "../../../harness/places";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { warnIfServedNowhere } from "../../../provider/src/mail/intake/awaitIntake";
-import { findQuorumRefusal } from "../../../provider/src/cli/drill/quorumRefusal";
+import { findQuorumRefusal } from "../../../provider/src/cli/drill/preflight";
 import { joinReports } from "../../../provider/src/pacemaker/model/jointView";
 import { parseStatus } from "../../../provider/src/pacemaker/model/status";
 import { newCluster } from "../../resources/fakeSsh";

@@ -1,5 +1,5 @@
 /** `pulumi-pacemaker drill`: injects a fault and measures how long the failover takes. */
-import type { DrillOptions } from "./options";
+import type { DrillOptions } from "./course";
 import { performDrill } from "./run";
 import type { Connection } from "../../common/connection";
 import { scaleLimit } from "../../common/timeoutFactor";

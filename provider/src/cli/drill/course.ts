@@ -7,13 +7,11 @@ import type { Observation } from "../../pacemaker/cib/observation";
 import { PacemakerError } from "../../common/errors";
 import { scaleLimit } from "../../common/timeoutFactor";
 import type { Cib } from "../../pacemaker/model/cib";
-import type { DrillClient } from "./client";
+import type { DrillClient, DrillClientOptions } from "./client";
 import { awaitIdleScript, endFaultScript, injectFaultScript, rejoinScript, type FaultKind } from "./fault";
 import { fenceNode, readMachines } from "./fence";
-import { findRefusal } from "./intake";
-import { runDrillScript } from "./nodes";
-import type { DrillOptions } from "./options";
-import { isFencingProven, isServiceFault, type FencingReport } from "./report";
+import { findRefusal, runDrillScript } from "./nodes";
+import { isFencingProven, isServiceFault, type FencingReport, type DrillKind } from "./report";
 import type { DrillTarget } from "./target";
 import { waitForDrillRecovery, waitForFailover } from "./wait";
 
@@ -160,4 +158,28 @@ async function cleanUpWhenIdle(session: ClusterReader, service: string, node: st
 
 export function interruptedError({ id }: DrillTarget): PacemakerError {
   return new PacemakerError("timeout", `${id}: the drill was interrupted. Its changes were reverted.`);
+}
+
+export interface DrillOptions {
+  readonly kind: DrillKind;
+  /** The id of the group or address resource. May be omitted if the cluster has only one. */
+  readonly group?: string | undefined;
+  /** The node that a `fence` drill fences. Default: the one that runs the stack. */
+  readonly node?: string | undefined;
+  readonly port: number;
+  /** Whether the client waits for a greeting ("220"). */
+  readonly greets: boolean;
+  /**
+   * The time limit in seconds. It applies once to the failover and once to the recovery after the fault is reverted.
+   */
+  readonly seconds: number;
+  /**
+   * Whether a `hang` drill may run although no health check would detect the hang. Clients then get no answer for
+   * `seconds`.
+   */
+  readonly allowsUncheckedHang?: boolean;
+  readonly mail?: DrillClientOptions["mail"];
+  /** Receives progress messages. */
+  readonly tell: (text: string) => void;
+  readonly signal: AbortSignal;
 }

@@ -3,16 +3,18 @@ import type { Observation } from "../../pacemaker/cib/observation";
 import { hangDetectionMs, isServiceFault, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
 import { isFencingDevice, type Cib } from "../../pacemaker/model/cib";
-import type { JointView } from "../../pacemaker/model/jointView";
+import { isGated, type JointView } from "../../pacemaker/model/jointView";
 import { isTrue, parsePlacement } from "../../pacemaker/model/placement";
 import { configurationOf, parseSettingSet } from "../../pacemaker/model/settings";
 import { parseSimulatedOutcome } from "../../pacemaker/model/simulatedStatus";
 import { child, children } from "../../pacemaker/model/xml";
 import { parseToolOutput, runClusterCommand } from "../../pacemaker/nodes/nodeSet";
 import { findOperatorHold } from "../../inspect/diagnosis/explain";
-import { findQuorumRefusal } from "./quorumRefusal";
 import type { DrillTarget } from "./target";
 import { simulateCommand, crmSimulatePath } from "../../pacemaker/cib/simulate";
+import type { ClusterStatus } from "../../pacemaker/model/status";
+import { explainSurvivorQuorumLoss } from "../../pacemaker/model/survivorVotes";
+import type { Votes } from "../../pacemaker/model/votes";
 
 interface DrillRequest {
   readonly kind: DrillKind;
@@ -170,4 +172,49 @@ function defaultOnFail(cib: Cib): string | undefined {
     (set) => parseSettingSet(set).values["on-fail"],
   );
   return onFailValues.includes("fence") ? "fence" : undefined;
+}
+
+/** Returns why the other nodes might have no quorum without the node, or why it would go on alone after a cut. */
+export function findQuorumRefusal(
+  { votesByNode }: JointView,
+  status: ClusterStatus,
+  kind: DrillKind,
+  node: string,
+): string | undefined {
+  if (isGated(status))
+    return kind === "cut"
+      ? `the stack has "waitForQuorum: false", so ${node} would keep the address and go on serving, and no failover could be ` +
+          `measured. Use the drill "stop-node" to make another node take over`
+      : undefined;
+  const takesVoteAway = kind === "stop-node" || kind === "cut" || kind === "fence";
+  if (!takesVoteAway && !status.fencing) return undefined;
+  // A remote node has no vote.
+  const loss = explainSurvivorQuorumLoss(votesByNode, votesByNode.has(node) ? [node] : []);
+  if (loss !== undefined)
+    return `${takesVoteAway ? `without ${node},` : `Pacemaker fences ${node} if a stop fails there, and then`} ${loss}`;
+  if (kind === "cut" && [...votesByNode.values()].some((votes) => keepsRunningWhenIsolated(status, votes, node)))
+    return (
+      `${node} would keep running its resources while isolated, so the stack would run twice: one vote is a quorum in a two-node cluster, and ` +
+      `no-quorum-policy can have the same effect. Use the drill "stop-node" to make the other nodes take over`
+    );
+  return undefined;
+}
+
+/**
+ * Whether a node that is cut off from the others keeps running its resources, because no-quorum-policy allows it or
+ * because the node may still have quorum.
+ */
+function keepsRunningWhenIsolated(
+  { quorumPolicy = "stop" }: ClusterStatus,
+  votes: Votes | undefined,
+  node: string,
+): boolean {
+  if (["ignore", "freeze"].includes(quorumPolicy)) return true;
+  if (votes === undefined) return false;
+  const nodeVotes = votes.byNode.get(node) ?? 1;
+  const deviceVotes = votes.byNode.get("Qdevice") ?? 0;
+  // The cut separates only the nodes, so the quorum device stays reachable. It votes for one partition, and may choose
+  // either of two equal ones.
+  const mayGetDeviceVotes = 2 * nodeVotes >= votes.total - deviceVotes;
+  return nodeVotes + (mayGetDeviceVotes ? deviceVotes : 0) >= votes.needed;
 }

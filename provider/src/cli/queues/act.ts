@@ -1,13 +1,11 @@
 /** `queues --hold`, `--release`, `--retry` and `--delete`: change the selected messages. */
+import { createInterface } from "node:readline";
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { instanceOption } from "../../mail/model/instance";
-import { queuesOfAction, type QueueAction, type QueuedMessage } from "../../mail/queues/model/queuedMessages";
-import { handleMessages } from "../../mail/queues/queuedMessages";
+import { queuesOfAction, handleMessages, type QueueAction, type QueuedMessage } from "../../mail/queues/queuedMessages";
 import type { Output } from "../command";
-import { confirm, hasTerminal } from "./confirm";
-import { formatMessages, formatTotals } from "./list";
+import { formatMessages, formatTotals, findMessages, type Found, type NodeMessages, type SearchOptions } from "./list";
 import { countMessages, reportUnknown, unknownToJson } from "./report";
-import { findMessages, type Found, type NodeMessages, type SearchOptions } from "./search";
 
 export interface ActionOptions extends SearchOptions {
   readonly action: QueueAction;
@@ -122,4 +120,18 @@ function formatResult(
   if (isStopped)
     return `${line}Postfix is not running on ${node}. To deliver its mail now, run: npx pulumi-pacemaker queues --drain ${node}${instanceOption(instance)}${connectionWords}\n`;
   return action === "release" ? `${line}Postfix tries released mail when it is due. --retry tries it now.\n` : line;
+}
+
+const hasTerminal = (): boolean => process.stdin.isTTY && process.stderr.isTTY;
+
+/** Returns whether the answer is "yes". The end of the input counts as no. */
+async function confirm(question: string, err: Output["err"]): Promise<boolean> {
+  err(`${question} Type "yes" to go on: `);
+  const lines = createInterface({ input: process.stdin, terminal: false });
+  try {
+    for await (const line of lines) return line.trim().toLowerCase() === "yes";
+    return false;
+  } finally {
+    lines.close();
+  }
 }

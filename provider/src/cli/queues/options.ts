@@ -1,6 +1,6 @@
 /** The options of `queues`: which form of the command they ask for, and which messages they select. */
 import { printableName } from "../../common/toolOutput";
-import { queueActions, type Selection } from "../../mail/queues/model/queuedMessages";
+import { queueActions, type Selection } from "../../mail/queues/queuedMessages";
 import type { OptionValues } from "../command";
 import { UsageError } from "../usage";
 

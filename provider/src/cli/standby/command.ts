@@ -8,8 +8,7 @@ import { defineCommand, parseIntegerOption, type Command } from "../command";
 import { connectionOptions, withConnection } from "../connection";
 import { UsageError } from "../usage";
 import { bringBack, type UnstandbyResult } from "./bringBack";
-import type { QueueOutcome } from "./queue";
-import { takeOut, type StandbyResult } from "./takeOut";
+import { takeOut, type QueueOutcome, type StandbyResult } from "./takeOut";
 import type { WaitOptions } from "./wait";
 
 const defaultSeconds = 600;

@@ -1,4 +1,4 @@
-/** Puts a node in standby if the cluster can do without it, and waits until it may be upgraded or rebooted. */
+/** Puts a node in standby if the cluster can do without it, delivers its queue, and waits until it may be rebooted. */
 import { transact } from "../../pacemaker/transaction/transact";
 import type { ClusterWriter } from "../../pacemaker/transaction/writer";
 import { PacemakerError, errorMessage } from "../../common/errors";
@@ -8,13 +8,17 @@ import { inspectCluster, type LiveInspection } from "../../inspect/diagnosis/ins
 import { setNodeAttribute } from "../../pacemaker/pcs/commands";
 import { findPostfixStacks } from "../../mail/model/stacks";
 import { stableNodesOf } from "../../mail/intake/intake";
-import { findNode } from "../../mail/queues/queues";
+import { findNode, readQueue } from "../../mail/queues/queues";
 import { testActiveNodes, type ServedAddress } from "./mail";
 import { endStandby, isInLastingStandby, listAvailableNodes, listResourcesOn, resolveNode, statusOfNode } from "./node";
-import { emptyQueue, type QueueOutcome } from "./queue";
 import { findStandbyRefusal, listNeededIds, refusalError } from "./refusals";
 import { stopStrayUnits } from "./units";
 import { describeActivity, waitUntil, type WaitOptions } from "./wait";
+import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
+import { describeHandicaps } from "../../mail/queues/model/drainHandicaps";
+import { countQueuedMessages, describeQueue, toQueueCounts, type Queue } from "../../mail/queues/model/queues";
+import { drainQueue } from "../../mail/queues/drain";
+import { withInterruptSignal } from "../interrupt";
 
 export interface StandbyResult {
   readonly node: string;
@@ -115,3 +119,50 @@ function undoStandby(session: ClusterWriter, node: string): Promise<string> {
     (error: unknown) => `${node} may still be in standby, because that could not be undone: ${errorMessage(error)}`,
   );
 }
+
+export interface QueueOutcome {
+  readonly instance: string;
+  readonly delivered: number;
+  /** The messages that were returned to their senders. */
+  readonly bounced: number;
+  /** The mail that stays on the node. It is missing if the queue could not be read. */
+  readonly left?: Queue | undefined;
+  /** Why mail stays, or why the queue could not be read. */
+  readonly reasons: readonly string[];
+}
+
+/** A failure is part of the outcome, because the mail is safe on the node's disk. */
+async function emptyQueue(
+  session: NodeClient,
+  node: string,
+  instance: string,
+  { seconds, tell }: WaitOptions,
+): Promise<QueueOutcome> {
+  const untouched = { instance, delivered: 0, bounced: 0 };
+  let left: Queue | undefined;
+  try {
+    left = toQueueCounts(await readQueue(session, await findNode(session, node), instance));
+    if (countQueuedMessages(left) === left.hold) return { ...untouched, left, reasons: [] };
+    const tellQueue = (queue: Queue): void => {
+      if (countQueuedMessages(queue) > 0) tell(`Delivering the queue of ${node}: ${describeQueue(queue)}`);
+    };
+    tellQueue(left);
+    const { delivered, bounced, after, reasons, handicaps, endedBy } = await withInterruptSignal(
+      (text) => tell(text.trim()),
+      (signal) => drainQueue(session, node, { instance, seconds, signal, tell: tellQueue }),
+    );
+    if (endedBy === "person") throw new InterruptedDrain("cluster", `the delivery of the queue was interrupted.`);
+    const hindrances = [
+      ...(endedBy ? ["the delivery ended before each message was tried"] : []),
+      ...(handicaps.length > 0 ? [describeHandicaps(handicaps)] : []),
+      ...reasons,
+    ];
+    return { instance, delivered, bounced, left: after, reasons: countQueuedMessages(after) > 0 ? hindrances : [] };
+  } catch (error) {
+    if (!(error instanceof PacemakerError) || error instanceof InterruptedDrain) throw error;
+    return { ...untouched, left, reasons: [error.message] };
+  }
+}
+
+/** After Ctrl-C, the command must fail, so that a script does not go on to the upgrade. */
+class InterruptedDrain extends PacemakerError {}

@@ -2,7 +2,7 @@
 import { observeRecent } from "../../pacemaker/cib/cibReader";
 import type { ClusterStatus } from "../../pacemaker/model/status";
 import { assertPostfixInstanceExists, assertPostfixSupportsHotStandby } from "./instance";
-import { assertNewNodesCanShareSpool } from "../spool/inspect";
+import { assertNewNodesCanShareSpool } from "../spool/checks";
 import { assertNoMailStranded } from "../queues/strandedMail";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { Inputs, State } from "../../resources/systemd/schema";

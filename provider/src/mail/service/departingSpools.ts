@@ -3,7 +3,7 @@ import { PacemakerError } from "../../common/errors";
 import { primitivesDeclared } from "../../engine/manifest/queries";
 import type { Cib } from "../../pacemaker/model/cib";
 import { readQueues } from "../queues/queues";
-import { assertSpoolIsEmpty } from "../spool/inspect";
+import { assertSpoolIsEmpty } from "../spool/checks";
 import { locateSpool } from "../spool/model/locate";
 import { instanceRunBy } from "../model/stacks";
 import type { ClusterSession } from "../../engine/session/clusterSession";

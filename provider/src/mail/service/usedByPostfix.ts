@@ -5,7 +5,7 @@ import { PacemakerError } from "../../common/errors";
 import { inspectPostfix, findServerUses } from "../../inspect/lint/collect/collect";
 import { findUsesServedBy } from "../lint/owners";
 import type { ServerUse } from "../lint/uses";
-import { findQueuedFilters } from "../queues/queuedFilters";
+import { findQueuedFilters } from "../queues/queuedMessages";
 import { findPostfixStacks } from "../model/stacks";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { findSystemdUnitName } from "../../pacemaker/model/unit";
