@@ -233,16 +233,18 @@ test("refuses a kill if on-fail=fence is an operation default, and stop-node if 
   await assert.rejects(locked.run("stop-node"), /shutdown-lock is true/);
 });
 
-test("refuses a kill whose report may fence the node, or is left to a slow monitor", async (t) => {
+test("refuses a kill whose crash is left to a slow monitor", async (t) => {
   const dropIns = "/etc/systemd/system/postfix.service.d/pulumi-pacemaker-smtp_service.conf";
-  for (const [interval, reason] of [
-    ["5s", /\(the operation asyncmon\) has on-fail=fence/],
-    ["10min", /runs every 600 s/],
-  ] as const) {
-    const fenced = `resource update smtp_service op monitor interval=${interval} on-fail=restart`;
-    const { run } = await setting(t, { nodes: 3, policy: "stop", onFail: "fence", dropIns, fenced });
-    await assert.rejects(run("kill"), reason);
-  }
+  const fenced = "resource update smtp_service op monitor interval=10min on-fail=restart";
+  const { run } = await setting(t, { nodes: 3, policy: "stop", onFail: "fence", dropIns, fenced });
+  await assert.rejects(run("kill"), /runs every 600 s/);
+});
+
+test("refuses a kill whose report would fence the node", async (t) => {
+  const dropIns = "/etc/systemd/system/postfix.service.d/pulumi-pacemaker-smtp_service.conf";
+  const fenced = "resource update smtp_service op asyncmon interval=0s on-fail=fence";
+  const { run } = await setting(t, { nodes: 3, policy: "stop", dropIns, fenced });
+  await assert.rejects(run("kill"), /\(the operation asyncmon\) has on-fail=fence/);
 });
 
 test("refuses to evacuate a node that runs another resource which cannot run elsewhere", async (t) => {

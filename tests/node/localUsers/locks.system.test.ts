@@ -64,11 +64,3 @@ for (const [name, message] of [
     const { status, stderr } = run(name, lockFile());
     assert.deepEqual([status, stderr, fs.existsSync(join(root, "var"))], [124, message, false]);
   });
-
-test("a holder of the lock of release 0.6.0 stops nothing, and that release then takes the new lock", (t) => {
-  const { root, run, lockFile } = machine(t);
-  const former = join(root, "run/pulumi-pacemaker-firewall.lock");
-  assert.equal(run("firewall.sh", former).status, 0);
-  assert.equal(fs.realpathSync(former), lockFile());
-  assert.equal(run("firewall.sh", former).status, 124);
-});

@@ -1,11 +1,10 @@
 /** Refuses a drill unless all hosts that answer have the same view of the cluster. */
 import { readJointView } from "../../pacemaker/nodes/hostReports";
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
-import { PacemakerError } from "../../common/errors";
 import { isUnannounced } from "../../pacemaker/model/addresses";
 import type { Disagreement, JointView } from "../../pacemaker/model/jointView";
 import { sameAddress } from "../../pacemaker/model/network";
-import type { DrillKind } from "./report";
+import { refusedDrill, type DrillKind } from "./report";
 import type { DrillTarget } from "./target";
 
 const predicates: Readonly<Record<Disagreement["kind"], string>> = {
@@ -28,7 +27,7 @@ export async function readAgreedView(session: NodeClient, kind: DrillKind): Prom
   const { view } = await readJointView(session);
   const reason = describeDisagreement(view);
   if (reason === undefined) return view;
-  throw new PacemakerError("conflict", `cannot run the drill "${kind}": ${reason}. Nothing was done.`);
+  throw refusedDrill(kind, reason);
 }
 
 /** Says why the hosts are not one cluster, and what to do. Returns undefined if they are. */

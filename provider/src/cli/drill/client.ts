@@ -32,18 +32,20 @@ export interface SentMail {
   readonly outcome: "accepted" | "refused" | "unanswered";
 }
 
+interface TestMessages {
+  readonly to: string;
+  readonly from: string;
+  readonly count: number;
+  /** The pause between two messages, in milliseconds. */
+  readonly every: number;
+}
+
 export interface DrillClientOptions {
   readonly ip: string;
   readonly port: number;
   /** Whether an attempt succeeds only on an SMTP greeting. If false, a TCP connection is enough. */
   readonly greets: boolean;
-  readonly mail?: {
-    readonly to: string;
-    readonly from: string;
-    readonly count: number;
-    /** The pause between two messages, in milliseconds. */
-    readonly every: number;
-  };
+  readonly mail?: TestMessages | undefined;
 }
 
 export interface DrillClient {

@@ -1,22 +1,14 @@
 /** `pulumi-pacemaker drill`: injects a fault and measures how long the failover takes. */
-import type { DrillOptions } from "./course";
 import { performDrill } from "./run";
-import type { Connection } from "../../common/connection";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { drillReportToJson, formatDrillReport, drillKinds, hasDrillPassed, type DrillKind } from "./report";
 import { formatDrillSvg } from "./svg";
-import { defineCommand, parseIntegerOption, type Output, type Cli } from "../command";
+import { defineCommand, parseIntegerOption } from "../command";
 import { connectionOptions, withConnection } from "../connection";
 import { reportFailure } from "../failure";
 import { writeText } from "../files";
 import { withInterruptSignal } from "../interrupt";
 import { UsageError } from "../usage";
-
-interface DrillArguments extends Omit<DrillOptions, "tell" | "signal"> {
-  readonly json: boolean;
-  /** The file to write the SVG chart to. */
-  readonly svg?: string | undefined;
-}
 
 export const drillCommand = defineCommand({
   usage: "[--kind KIND] [--group ID] [--svg FILE] [CONNECTION]",
@@ -61,7 +53,7 @@ or if another node's own count of the votes shows that it would lose quorum.
     seconds: { type: "string" },
     svg: { type: "string" },
   },
-  run: ({ values, output, cli }) => {
+  run: ({ values, output: { out, err }, cli }) => {
     const { kind = "standby", json = false, group, node, svg } = values;
     if (!(drillKinds as readonly string[]).includes(kind))
       throw new UsageError(`--kind ${kind}: must be one of ${drillKinds.join(", ")}`);
@@ -81,41 +73,18 @@ or if another node's own count of the votes shows that it would lose quorum.
     const port = parseIntegerOption("client-port", values["client-port"] ?? "25", 1, 65_535);
     const givenSeconds =
       values.seconds === undefined ? undefined : parseIntegerOption("seconds", values.seconds, 10, 3600);
-    return withConnection(cli, values, (connection) =>
-      runDrill(
-        cli,
-        connection,
-        {
-          kind: kind as DrillKind,
-          group,
-          node,
-          port,
-          json,
-          svg,
-          mail,
-          seconds: givenSeconds ?? scaleLimit(connection, kind === "fence" ? 600 : 120),
-          greets,
-          allowsUncheckedHang: values.seconds !== undefined,
-        },
-        output,
-      ),
-    );
+    return withConnection(cli, values, async (connection) => {
+      const seconds = givenSeconds ?? scaleLimit(connection, kind === "fence" ? 600 : 120);
+      const allowsUncheckedHang = givenSeconds !== undefined;
+      const options = { kind: kind as DrillKind, group, node, port, mail, seconds, greets, allowsUncheckedHang };
+      const { report, probes, errors } = await withInterruptSignal(err, (signal) =>
+        performDrill(cli.deployment.session(connection), { ...options, tell: (text) => err(`${text}\n`), signal }),
+      );
+      out(json ? `${JSON.stringify(drillReportToJson(report), undefined, 2)}\n` : formatDrillReport(report));
+      for (const error of errors) reportFailure(error, { json: false, check: false }, { out, err });
+      // Write the SVG last. If its folder is missing, the report is already printed and the drill need not be repeated.
+      if (svg !== undefined) writeText(svg, formatDrillSvg(report, probes));
+      return hasDrillPassed(report) ? 0 : 1;
+    });
   },
 });
-
-/** Runs a drill and prints its report, even after a failure. Returns the exit code, which is 0 if the drill passed. */
-async function runDrill(
-  cli: Cli,
-  connection: Connection,
-  { json, svg, ...options }: DrillArguments,
-  { out, err }: Output,
-): Promise<number> {
-  const { report, probes, errors } = await withInterruptSignal(err, (signal) =>
-    performDrill(cli.deployment.session(connection), { ...options, tell: (text) => err(`${text}\n`), signal }),
-  );
-  out(json ? `${JSON.stringify(drillReportToJson(report), undefined, 2)}\n` : formatDrillReport(report));
-  for (const error of errors) reportFailure(error, { json: false, check: false }, { out, err });
-  // Write the SVG last. If its folder is missing, the report is already printed and the drill need not be repeated.
-  if (svg !== undefined) writeText(svg, formatDrillSvg(report, probes));
-  return hasDrillPassed(report) ? 0 : 1;
-}

@@ -104,7 +104,7 @@ export async function injectAndRevertFault(
       injectFaultScript(kind, faultTarget, drillId, 2 * seconds + scaleLimit(session.connection, 30)),
     );
     // The script prints the exact time of the fault. Use it if it is plausible by the local clock.
-    const reportedFaultAt = Number(injection.stdout.trim().split("\n")[0]) * 1000;
+    const reportedFaultAt = Number(injection.trim().split("\n")[0]) * 1000;
     if (reportedFaultAt >= faultAt && reportedFaultAt <= Date.now()) faultAt = reportedFaultAt;
     // The faulty node may be leaving the cluster, so send further queries to another node.
     if (session.nodes.clusterNode?.node === target.node) deprioritizeNode(session, session.nodes.clusterNode);

@@ -15,7 +15,7 @@ export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
 `;
 
 /** The base name of the systemd units that a drill creates on a node. */
-export const drillName = "pulumi-pacemaker-drill";
+const drillName = "pulumi-pacemaker-drill";
 /** The nftables table that drops corosync's traffic in a `cut` drill. */
 const nftTableName = "pulumi_pacemaker_drill";
 
@@ -45,12 +45,15 @@ interface FaultTarget extends TimeoutScale, Pick<DrillTarget, "node" | "unit" | 
   readonly healthCheck?: { readonly id: string } | undefined;
 }
 
+const standbyCommand = (node: string, ...change: string[]): string =>
+  quoteArgv(["crm_attribute", "--node", node, "--name", "standby", "--lifetime", "reboot", ...change]);
+
 /** Returns the shell command that reverts a fault on the affected node. It is harmless if the fault is not present. */
 export function revertFaultCommand(kind: FaultKind, target: FaultTarget): string {
   const { node, unit, healthCheck } = target;
   switch (kind) {
     case "standby":
-      return quoteArgv(["crm_attribute", "--node", node, "--name", "standby", "--lifetime", "reboot", "--delete"]);
+      return standbyCommand(node, "--delete");
     case "stop-node":
       // corosync-qdevice stops with corosync but does not start with it, so start it explicitly, as "pcs cluster start"
       // does.
@@ -94,15 +97,8 @@ export const awaitIdleScript = (scale: TimeoutScale): string => `${prelude}${awa
  * drill cleans it up after the recovery.
  */
 function cleanupFailureCommand({ node, unit, service = "", isMember, timeoutFactor }: FaultTarget): string {
-  const cleanup = [
-    "crm_resource",
-    "--cleanup",
-    "--resource",
-    service,
-    "--node",
-    node,
-    ...(isMember ? ["--force"] : []),
-  ];
+  const force = isMember ? ["--force"] : [];
+  const cleanup = ["crm_resource", "--cleanup", "--resource", service, "--node", node, ...force];
   const state = quoteArgv(["systemctl", "show", "--property=ActiveState", "--", `${unit}.service`]);
   return `${awaitIdleCommand({ timeoutFactor })} && (${state} | grep -q activating || ${quoteArgv(cleanup)})`;
 }
@@ -171,17 +167,7 @@ function prerequisiteCheck(kind: FaultKind): string {
 function faultCommand(kind: FaultKind, { node, unit, instance }: FaultTarget): string {
   switch (kind) {
     case "standby":
-      return quoteArgv([
-        "crm_attribute",
-        "--node",
-        node,
-        "--name",
-        "standby",
-        "--lifetime",
-        "reboot",
-        "--update",
-        "on",
-      ]);
+      return standbyCommand(node, "--update", "on");
     case "stop-node":
       // Like "pcs cluster stop": stop Pacemaker first, which moves the resources away, then corosync. This is slow, so
       // do not wait for it.

@@ -1,7 +1,7 @@
 /** Runs the scripts and queries of a drill on the nodes. */
 import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
-import type { DrillKind, MailReport } from "./report";
+import { refusedDrill, type DrillKind, type MailReport } from "./report";
 import { PacemakerError } from "../../common/errors";
 import { wrappedInstances, parseUnit, unitProperties } from "../../pacemaker/model/unit";
 import { onFailCommand } from "../../pacemaker/pcs/onFail";
@@ -26,9 +26,9 @@ import { observeAnySide } from "../../inspect/diagnosis/observeAnySide";
  *
  * @param action What the script does, worded to follow "the drill could not".
  */
-export async function runDrillScript(node: ClusterNode, action: string, script: string): Promise<{ stdout: string }> {
+export async function runDrillScript(node: ClusterNode, action: string, script: string): Promise<string> {
   const result = await node.host.exec(["/bin/sh", "-s"], { stdin: script, rights: "root", timeoutSeconds: 90 });
-  if (result.code === 0) return result;
+  if (result.code === 0) return result.stdout;
   throw new PacemakerError(
     "cluster",
     `the drill could not ${action} on ${node.node} (${node.host.label}), exit code ${result.code}:\n` +
@@ -37,6 +37,9 @@ export async function runDrillScript(node: ClusterNode, action: string, script: 
     node.host.address,
   );
 }
+
+const showUnitScript = (unit: string, ...options: string[]): string =>
+  quoteArgv(["systemctl", "show", ...options, `${unit}.service`]);
 
 /**
  * Throws if the target's unit is only a wrapper around other units. A wrapper has no process that could hang, and stays
@@ -48,26 +51,16 @@ export async function assertUnitIsNotWrapper(
   { id, service, unit }: DrillTarget,
 ): Promise<void> {
   if (unit === undefined) return;
-  const { stdout } = await runDrillScript(
-    node,
-    "query systemd for the unit",
-    quoteArgv(["systemctl", "show", `--property=${unitProperties.join(",")}`, `${unit}.service`]),
-  );
-  const unitInfo = parseUnit(unit, stdout);
+  const script = showUnitScript(unit, `--property=${unitProperties.join(",")}`);
+  const unitInfo = parseUnit(unit, await runDrillScript(node, "query systemd for the unit", script));
   if (!unitInfo.isWrapper) return;
   const realUnits = wrappedInstances(unitInfo).join(" or ") || "the real unit";
-  if (kind === "hang")
-    throw new PacemakerError(
-      "conflict",
-      `${id}: cannot run the drill "hang": ${service} runs ${unit}, which is only a wrapper unit: it has no process that could hang. ` +
-        `Change the resource to run ${realUnits} first. Nothing was done.`,
-    );
-  throw new PacemakerError(
-    "conflict",
-    `${id}: cannot run the drill "kill": ${service} runs ${unit}, which is only a wrapper unit: it stays active after the real service dies, so ` +
-      `Pacemaker would never restart the service. Change the resource to run ${realUnits} first. ` +
-      `Nothing was done.`,
-  );
+  const consequence =
+    kind === "hang"
+      ? "it has no process that could hang"
+      : "it stays active after the real service dies, so Pacemaker would never restart the service";
+  const reason = `${service} runs ${unit}, which is only a wrapper unit: ${consequence}`;
+  throw refusedDrill(kind, `${reason}. Change the resource to run ${realUnits} first`, id);
 }
 
 /**
@@ -75,33 +68,22 @@ export async function assertUnitIsNotWrapper(
  */
 export async function hasMainProcess(node: ClusterNode, { unit }: DrillTarget): Promise<boolean | undefined> {
   if (unit === undefined) return undefined;
-  const { stdout } = await runDrillScript(
-    node,
-    "query systemd for the main process",
-    quoteArgv(["systemctl", "show", "--property=MainPID", "--value", `${unit}.service`]),
-  );
-  return stdout.trim() !== "0";
+  const script = showUnitScript(unit, "--property=MainPID", "--value");
+  return (await runDrillScript(node, "query systemd for the main process", script)).trim() !== "0";
 }
 
 /**
  * Returns whether systemd on the active node has loaded the drop-in of `reportCrashes`, which `healthCheck` turns on,
- * and whether that would report a crash. The `on-fail` of the service may leave the crash to the monitor.
+ * and that would report a crash. The `on-fail` of the service may leave the crash to the monitor.
  */
-export async function inspectCrashReport(
-  session: NodeClient,
-  { node, service, unit }: DrillTarget,
-): Promise<{ hasCrashDropIn: boolean; reportsCrashes: boolean }> {
-  const none = { hasCrashDropIn: false, reportsCrashes: false };
-  if (service === undefined || unit === undefined) return none;
+export async function isCrashReported(session: NodeClient, { node, service, unit }: DrillTarget): Promise<boolean> {
+  if (service === undefined || unit === undefined) return false;
   const activeNode = await findNode(session, node);
-  const { stdout } = await runDrillScript(
-    activeNode,
-    "query systemd for the unit's drop-ins",
-    quoteArgv(["systemctl", "show", "--property=DropInPaths", "--value", `${unit}.service`]),
-  );
-  if (!stdout.includes(dropInPath(service, unit))) return none;
+  const script = showUnitScript(unit, "--property=DropInPaths", "--value");
+  const dropIns = await runDrillScript(activeNode, "query systemd for the unit's drop-ins", script);
+  if (!dropIns.includes(dropInPath(service, unit))) return false;
   const differs = await runDrillScript(activeNode, "read on-fail", quoteArgv(onFailCommand(service, "differs")));
-  return { hasCrashDropIn: true, reportsCrashes: differs.stdout.trim() === "no" };
+  return differs.trim() === "no";
 }
 
 /**
@@ -117,12 +99,11 @@ export async function readFailoverLog(
   try {
     const node = await findNode(session, address);
     const queriedAt = Date.now() / 1000;
-    const clock = await runDrillScript(node, "read the clock", "date +%s.%N");
-    const nodeTime = Number(clock.stdout);
+    const nodeTime = Number(await runDrillScript(node, "read the clock", "date +%s.%N"));
     const clocksAgree = nodeTime >= queriedAt && nodeTime <= Date.now() / 1000;
     const clockOffset = clocksAgree ? 0 : nodeTime - queriedAt;
     const logScript = readFailoverLogScript(since + clockOffset, instance);
-    const { stdout } = await runDrillScript(node, "read the log", logScript);
+    const stdout = await runDrillScript(node, "read the log", logScript);
     return stdout.replace(/^\d+\.\d+/gm, (timestamp) => (Number(timestamp) - clockOffset).toFixed(6));
   } catch {
     return "";
@@ -142,7 +123,7 @@ export async function collectMailReport(
     for (const address of session.connection.hosts)
       try {
         const node = await findNode(session, address);
-        const { stdout } = await runDrillScript(
+        const stdout = await runDrillScript(
           node,
           "list the queue",
           `${instanceShellFunctions}\ncd "$(queueOf ${instance})" && find incoming maildrop active deferred hold -type f -printf '%f\\n' || :`,
@@ -188,11 +169,7 @@ export async function assertNodesTakeMail(
     ...active.flatMap((probe) => describeSmtpFault(probe) ?? []),
     ...(unfit.length === standbys.length ? new Set(unfit) : []),
   ];
-  if (reasons.length > 0)
-    throw new PacemakerError(
-      "conflict",
-      `${id}: cannot run the drill "${kind}": ${reasons.join("; ")}. Nothing was done.`,
-    );
+  if (reasons.length > 0) throw refusedDrill(kind, reasons.join("; "), id);
 }
 
 /** Returns why the node that has the address now does not take mail, or undefined if it does. */

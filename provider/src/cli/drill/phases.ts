@@ -19,7 +19,7 @@ export interface FailoverLog {
 }
 
 /**
- * Parses the `journalctl --output=short-unix` lines of pacemaker-controld and postfix/master. Pacemaker 2.0 to 3.0 use
+ * Parses the `journalctl --output=short-unix` lines of pacemaker-controld and postfix/master. Pacemaker 2.1 to 3.0 use
  * the same wording: "Requesting local execution of stop operation for X on N" and "Result of stop operation for X on N:
  * ok".
  */
@@ -45,10 +45,8 @@ export function parseFailoverLog(text: string): FailoverLog {
   return { operations: operations.sort(byTime), daemons: daemons.sort(byTime) };
 }
 
-export const phaseNames = ["detect", "stop", "address", "start", "banner"] as const;
-
 export interface Phase {
-  readonly name: (typeof phaseNames)[number];
+  readonly name: "detect" | "stop" | "address" | "start" | "banner";
   /** The start of the phase. Both `from` and `to` are in seconds since the epoch. */
   readonly from: number;
   readonly to: number;

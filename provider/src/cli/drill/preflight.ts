@@ -1,7 +1,6 @@
 /** The preflight checks that decide whether a drill is safe to run. */
 import type { Observation } from "../../pacemaker/cib/observation";
-import { hangDetectionMs, isServiceFault, type DrillKind } from "./report";
-import { PacemakerError } from "../../common/errors";
+import { hangDetectionMs, isServiceFault, refusedDrill, type DrillKind } from "./report";
 import { isFencingDevice, type Cib } from "../../pacemaker/model/cib";
 import { isGated, type JointView } from "../../pacemaker/model/jointView";
 import { isTrue, parsePlacement } from "../../pacemaker/model/placement";
@@ -21,8 +20,6 @@ interface DrillRequest {
   /** How long the failover may take until clients are served again. */
   readonly seconds: number;
   readonly allowsUncheckedHang?: boolean;
-  /** Whether the unit has the drop-in of `reportCrashes`. */
-  readonly hasCrashDropIn?: boolean;
   /** Whether systemd notifies Pacemaker when the service's main process exits. */
   readonly reportsCrashes?: boolean | undefined;
 }
@@ -86,7 +83,7 @@ export async function assertDrillIsSafe(
   const { kind } = request;
   const { status, cib, clusterNode } = observation;
   const refuse = (reason: string): never => {
-    throw new PacemakerError("conflict", `${target.id}: cannot run the drill "${kind}": ${reason}. Nothing was done.`);
+    throw refusedDrill(kind, reason, target.id);
   };
   const operatorHold = findOperatorHold(status, cib, target.members);
   if (operatorHold) refuse(`${operatorHold.why} (run "${operatorHold.remedy}" to clear this)`);
@@ -99,9 +96,8 @@ export async function assertDrillIsSafe(
     refuse(
       `${unavailableNodes.map(({ name }) => name).join(", ")} is offline, in standby or in maintenance: a drill requires all nodes to be available`,
     );
-  if (isServiceFault(kind) && target.service === undefined)
-    refuse(`there is no systemd service among ${target.members.join(", ")}`);
   if (isServiceFault(kind)) {
+    if (target.service === undefined) refuse(`there is no systemd service among ${target.members.join(", ")}`);
     const reason = (kind === "kill" ? findKillRefusal : findHangRefusal)(target, request);
     if (reason !== undefined) refuse(reason);
   }
@@ -113,8 +109,7 @@ export async function assertDrillIsSafe(
     refuse(
       `fencing is on, and the monitor of ${target.service} has on-fail=fence: that would power ${target.node} off`,
     );
-  // The files of an earlier version of this package report a failure regardless of its on-fail.
-  const mayReport = kind === "kill" ? request.hasCrashDropIn : kind === "hang" && target.healthCheck?.settings.isHot;
+  const mayReport = kind === "kill" ? request.reportsCrashes : kind === "hang" && target.healthCheck?.settings.isHot;
   const reportOnFail = operations.find(({ name }) => name === "asyncmon")?.attributes["on-fail"] ?? defaultOnFail(cib);
   if (mayReport && status.fencing && reportOnFail === "fence")
     refuse(

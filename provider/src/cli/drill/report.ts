@@ -2,6 +2,7 @@
 import { formatTable } from "../format/table";
 import type { ClientOutages, Outage } from "./outage";
 import type { Phase } from "./phases";
+import { PacemakerError } from "../../common/errors";
 
 /** The faults that a drill can inject: the values of `--kind`. */
 export const drillKinds = ["standby", "kill", "hang", "stop-node", "cut", "fence"] as const;
@@ -10,6 +11,12 @@ export type DrillKind = (typeof drillKinds)[number];
 /** Whether the fault affects only the service. The other faults take the whole node out of service. */
 export function isServiceFault(kind: DrillKind): boolean {
   return kind === "kill" || kind === "hang";
+}
+
+/** @param target the id of the group or the address, once that is known */
+export function refusedDrill(kind: DrillKind, reason: string, target?: string): PacemakerError {
+  const subject = target === undefined ? "" : `${target}: `;
+  return new PacemakerError("conflict", `${subject}cannot run the drill "${kind}": ${reason}. Nothing was done.`);
 }
 
 /** The settings of a stack's `healthCheck`. */

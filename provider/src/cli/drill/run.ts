@@ -17,7 +17,7 @@ import {
 import { findFenceRefusal } from "./fenceRefusal";
 import {
   assertNodesTakeMail,
-  inspectCrashReport,
+  isCrashReported,
   hasMainProcess,
   assertUnitIsNotWrapper,
   runDrillScript,
@@ -26,7 +26,7 @@ import {
 } from "./nodes";
 import { findOutages, type ClientProbe } from "./outage";
 import { assertDrillIsSafe } from "./preflight";
-import { isServiceFault, formatSeconds, outageDurationMs, type DrillReport } from "./report";
+import { isServiceFault, formatSeconds, outageDurationMs, refusedDrill, type DrillReport } from "./report";
 import { findDrillTarget, parseCorosyncTimeouts, type DrillTarget } from "./target";
 import { requiredAnswerCount, pollDrillCondition } from "./wait";
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
@@ -50,32 +50,28 @@ export async function performDrill(session: ClusterReader, options: DrillOptions
   const { kind, port, greets, signal } = options;
   const firstView = await readAgreedView(session, kind);
   const { target, observation } = await findDrillTarget(session, options.group, isGated(firstView.source.status));
-  const crashReport = kind === "kill" ? await inspectCrashReport(session, target) : undefined;
+  const reportsCrashes = kind === "kill" ? await isCrashReported(session, target) : undefined;
   const { node = target.node } = options;
   const refusal =
     findAddressRefusal(firstView, target) ??
     (kind === "fence" ? await findFenceRefusal(session, observation, node) : undefined);
-  if (refusal !== undefined)
-    throw new PacemakerError("conflict", `${target.id}: cannot run the drill "${kind}": ${refusal}. Nothing was done.`);
+  if (refusal !== undefined) throw refusedDrill(kind, refusal, target.id);
   // The trials of the fencing devices can take minutes, in which a node may have lost a vote.
   const view = kind === "fence" ? await readAgreedView(session, kind) : firstView;
-  await assertDrillIsSafe(view, { ...target, node }, observation, { ...options, ...crashReport });
+  await assertDrillIsSafe(view, { ...target, node }, observation, { ...options, reportsCrashes });
   const faultNode = await findNode(session, node);
   if (isServiceFault(kind)) await assertUnitIsNotWrapper(kind, faultNode, target);
   await assertNodesTakeMail(session, kind, target, observation);
   const bounds = {
     monitorIntervalMs: target.monitorIntervalMs,
-    ...parseCorosyncTimeouts((await runDrillScript(faultNode, "read corosync's settings", "corosync-cmapctl")).stdout),
+    ...parseCorosyncTimeouts(await runDrillScript(faultNode, "read corosync's settings", "corosync-cmapctl")),
     hasMainProcess: await hasMainProcess(faultNode, target),
-    reportsCrashes: crashReport?.reportsCrashes,
+    reportsCrashes,
     healthCheck: target.healthCheck?.isRunning ? target.healthCheck.settings : undefined,
   };
   const drillId = `drill-${randomBytes(6).toString("hex")}`;
   const startedAt = Date.now();
-  const client = startDrillClient(
-    { ip: target.ip, port, greets, ...(options.mail && { mail: options.mail }) },
-    drillId,
-  );
+  const client = startDrillClient({ ip: target.ip, port, greets, mail: options.mail }, drillId);
   try {
     if (!(await pollDrillCondition(10, signal, () => client.served(startedAt) >= requiredAnswerCount)))
       throw new PacemakerError(

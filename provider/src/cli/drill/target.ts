@@ -68,13 +68,9 @@ export async function findDrillTarget(
       .map((primitive) => primitive.id),
   ];
   const targetId = id ?? (candidates.length === 1 ? candidates[0] : undefined);
-  const members =
-    targetId === undefined
-      ? undefined
-      : (cib.groups.get(targetId)?.members ??
-        (isAddressResource(cib.primitives.get(targetId)) ? [targetId] : undefined));
-  const addressId = members?.find((memberId) => isAddressResource(cib.primitives.get(memberId)));
-  if (targetId === undefined || !members || addressId === undefined)
+  const members = cib.groups.get(targetId ?? "")?.members ?? [targetId ?? ""];
+  const addressId = members.find((memberId) => isAddressResource(cib.primitives.get(memberId)));
+  if (targetId === undefined || addressId === undefined)
     throw new PacemakerError(
       "conflict",
       `${id ?? "the drill"}: use --group to select an IP address resource, or a group that contains one. The cluster has these: ` +

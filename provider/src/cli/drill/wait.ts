@@ -37,11 +37,7 @@ export async function pollDrillCondition(
 
 /** Returns the cluster status, or undefined if the query fails, as it can on a node that is leaving or joining. */
 async function tryReadStatus(session: ClusterReader, { hasGate }: DrillTarget): Promise<ClusterStatus | undefined> {
-  try {
-    return (await observeAnySide(session, hasGate)).status;
-  } catch {
-    return undefined;
-  }
+  return (await observeAnySide(session, hasGate).catch(() => undefined))?.status;
 }
 
 /**

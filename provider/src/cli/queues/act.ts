@@ -1,11 +1,11 @@
 /** `queues --hold`, `--release`, `--retry` and `--delete`: change the selected messages. */
 import { createInterface } from "node:readline";
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
-import { instanceOption } from "../../mail/model/instance";
 import { queuesOfAction, handleMessages, type QueueAction, type QueuedMessage } from "../../mail/queues/queuedMessages";
 import type { Output } from "../command";
 import { formatMessages, formatTotals, findMessages, type Found, type NodeMessages, type SearchOptions } from "./list";
 import { countMessages, reportUnknown, unknownToJson } from "./report";
+import { formatDrainCommand } from "../../mail/queues/strandedMail";
 
 export interface ActionOptions extends SearchOptions {
   readonly action: QueueAction;
@@ -118,7 +118,7 @@ function formatResult(
   const line = `${node}: ${countMessages(done)} ${doneWords[action]}${others.join("")}\n`;
   if (done === 0 || action === "hold" || action === "delete") return line;
   if (isStopped)
-    return `${line}Postfix is not running on ${node}. To deliver its mail now, run: npx pulumi-pacemaker queues --drain ${node}${instanceOption(instance)}${connectionWords}\n`;
+    return `${line}Postfix is not running on ${node}. To deliver its mail now, run: ${formatDrainCommand(node, instance)}${connectionWords}\n`;
   return action === "release" ? `${line}Postfix tries released mail when it is due. --retry tries it now.\n` : line;
 }
 

@@ -2,13 +2,13 @@
 import { observeShared } from "../../pacemaker/cib/cibReader";
 import type { Connection } from "../../common/connection";
 import { withTimeoutFallback } from "../../common/deferred";
-import { instanceOption } from "../../mail/model/instance";
 import { describeAge, countQueuedMessages, toQueueCounts } from "../../mail/queues/model/queues";
 import { describeSpool, locateSpool, type SpoolLocation } from "../../mail/spool/model/locate";
 import { readQueues, type Queues } from "../../mail/queues/queues";
 import type { Output, Cli } from "../command";
 import { formatTable } from "../format/table";
 import { reportUnknown, unknownToJson, type QueuesOptions } from "./report";
+import { formatDrainCommand } from "../../mail/queues/strandedMail";
 
 /** How long to wait for the CIB. The queues are also shown without it, for example if Pacemaker is stopped. */
 const cibTimeoutMs = 5000;
@@ -22,13 +22,10 @@ export async function printQueues(
   { out, err }: Output,
 ): Promise<number> {
   const session = cli.deployment.session(connection);
+  const reading = observeShared(session).catch(() => undefined);
   const [queues, observation] = await Promise.all([
     readQueues(session, instance),
-    withTimeoutFallback(
-      cibTimeoutMs,
-      observeShared(session).catch(() => undefined),
-      () => undefined,
-    ),
+    withTimeoutFallback(cibTimeoutMs, reading, () => undefined),
   ]);
   const spool = observation && locateSpool(observation.cib, queues);
   if (json) out(`${JSON.stringify({ ...queuesToJson(queues), spool }, undefined, 2)}\n`);
@@ -69,13 +66,13 @@ export function formatQueueTable(
     ]),
     ...unknown.map(({ address, node }) => [node ?? address, "unknown", "?", "?", "?", "?", "?"]),
   ];
-  const header = ["NODE", "POSTFIX", "ACTIVE", "DEFERRED", "HOLD", "INCOMING"];
+  const header = ["NODE", "POSTFIX", "ACTIVE", "DEFERRED", "HOLD", "INCOMING", "OLDEST"];
   const hints = sortedEntries(found)
     .filter(([, queue]) => !queue.runs && countQueuedMessages(queue) > 0)
     .map(
       ([node]) =>
-        `Mail is queued on ${node}, where Postfix is not running. To deliver it, run: npx pulumi-pacemaker queues --drain ${node}${instanceOption(instance)}${connectionWords}\n`,
+        `Mail is queued on ${node}, where Postfix is not running. To deliver it, run: ${formatDrainCommand(node, instance)}${connectionWords}\n`,
     );
   const notes = [...(spool ? [`${describeSpool(spool)}\n`] : []), ...hints];
-  return formatTable([...header, "OLDEST"], rows) + (notes.length > 0 ? `\n${notes.join("")}` : "");
+  return formatTable(header, rows) + (notes.length > 0 ? `\n${notes.join("")}` : "");
 }

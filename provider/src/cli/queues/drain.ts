@@ -1,7 +1,7 @@
 /** `queues --drain`: delivers the mail on a node where Postfix is stopped. */
 import type { Connection } from "../../common/connection";
 import { describeHandicaps } from "../../mail/queues/model/drainHandicaps";
-import { describeQueue, countQueuedMessages } from "../../mail/queues/model/queues";
+import { describeQueue, countQueuedMessages, type Queue } from "../../mail/queues/model/queues";
 import { drainQueue, type DrainResult, type DrainOptions } from "../../mail/queues/drain";
 import type { Output, Cli } from "../command";
 import { withInterruptSignal } from "../interrupt";
@@ -15,18 +15,13 @@ interface DrainArguments extends QueuesOptions, Pick<DrainOptions, "seconds" | "
 export async function drainNode(
   cli: Cli,
   connection: Connection,
-  { node, instance, seconds, releasesHold, runsAllServices, json }: DrainArguments,
+  { node, json, ...options }: DrainArguments,
   { out, err }: Output,
 ): Promise<number> {
+  const tell = (queue: Queue): void =>
+    err(`${node}: ${countQueuedMessages(queue) > 0 ? describeQueue(queue) : "empty"}\n`);
   const result = await withInterruptSignal(err, (signal) =>
-    drainQueue(cli.deployment.session(connection), node, {
-      instance,
-      seconds,
-      releasesHold,
-      runsAllServices,
-      tell: (queue) => err(`${node}: ${countQueuedMessages(queue) > 0 ? describeQueue(queue) : "empty"}\n`),
-      signal,
-    }),
+    drainQueue(cli.deployment.session(connection), node, { ...options, tell, signal }),
   );
   if (result.services.length > 0) err(`${node}: ran temporary copies of ${result.services.join(", ")}\n`);
   out(json ? `${JSON.stringify(result, undefined, 2)}\n` : formatDrainResult(result));
@@ -40,22 +35,10 @@ const earlyEndReasons = {
   person: "it was interrupted",
 };
 
-/**
- * Formats the result of a drain as one line, followed by the reasons why mail remains.
- */
-function formatDrainResult({
-  node,
-  delivered,
-  bounced,
-  remaining,
-  after,
-  endedBy,
-  isTakenOver,
-  reasons,
-  missesService,
-  handicaps,
-  visit,
-}: DrainResult): string {
+/** Formats the result of a drain as one line, followed by the reasons why mail remains. */
+function formatDrainResult(result: DrainResult): string {
+  const { node, delivered, bounced, remaining, after, endedBy, isTakenOver } = result;
+  const { reasons, missesService, handicaps, visit } = result;
   const parts = [
     `${delivered} delivered`,
     ...(bounced > 0 ? [`${bounced} returned to the sender`] : []),

@@ -19,7 +19,7 @@ const outcomeTexts = {
 type Outcome = keyof typeof outcomeTexts;
 
 /** What has become of a message. There are several outcomes if its recipients have had different ones. */
-export function outcomesOf(legs: readonly NodeLeg[]): Outcome[] {
+function outcomesOf(legs: readonly NodeLeg[]): Outcome[] {
   const outcomes = new Set(legs.flatMap((leg) => outcomesOfLeg(leg, legs)));
   return (Object.keys(outcomeTexts) as Outcome[]).filter((outcome) => outcomes.has(outcome));
 }

@@ -8,6 +8,7 @@ import type { NodeProgram } from "../../node/program";
 import { tryCallNode } from "../../pacemaker/nodes/runProgram";
 import { isSameHost, onEachQueueNode } from "../../mail/queues/queues";
 import { eventTexts, type NodeLeg, type NodeTrace, type Query, type Trace, type UnknownNode } from "./model";
+import { unknownToJson } from "../queues/report";
 
 export interface SearchOptions {
   readonly instance: string;
@@ -46,11 +47,7 @@ export async function searchLogs(session: NodeClient, query: Query, options: Sea
     answers.set(clusterNode.node, answer);
     for (const name of names) members.add(name);
   });
-  const failures: UnknownNode[] = unknown.map(({ address, node, error }) => ({
-    host: address,
-    ...(node === undefined ? {} : { node }),
-    reason: error.message,
-  }));
+  const failures: UnknownNode[] = unknownToJson(unknown);
   const found = [...answers].flatMap(([node, answer]) => messagesOf(node, answer));
   let messages = joinAcrossNodes(found);
 

@@ -80,7 +80,7 @@ in_background() {
 
 # lock SECONDS
 lock() {
-  take_lock "$id" "$1" "/run/$id.lock"
+  take_lock "$id" "$1"
 }
 
 await_lock() {

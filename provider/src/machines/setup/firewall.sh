@@ -16,7 +16,7 @@ invalid_zone=112
 # The host of a quorum device may be changed by several stacks at once.
 lock() {
   seconds=$((120 * ${timeout_percent:-100} / 100))
-  take_lock firewall "$seconds" /run/pulumi-pacemaker-firewall.lock && return
+  take_lock firewall "$seconds" && return
   echo "Another run has been changing the firewall for $seconds s." >&2
   return 124
 }

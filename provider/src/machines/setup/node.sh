@@ -15,7 +15,7 @@ trap 'rm -rf "$temporary"' EXIT
 # An action of a killed run may still be running.
 lock() {
   seconds=$((240 * ${timeout_percent:-100} / 100))
-  take_lock cluster "$seconds" /run/pulumi-pacemaker-cluster.lock && return
+  take_lock cluster "$seconds" && return
   echo "Another run has been changing the cluster's configuration on this machine for $seconds s." >&2
   return 124
 }

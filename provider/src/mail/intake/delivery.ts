@@ -1,6 +1,6 @@
 /** Asks the nodes whether their mail leaves, and when their certificates expire. */
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
-import type { ClusterStatus } from "../../pacemaker/model/status";
+import { onlineNodesOf, type ClusterStatus } from "../../pacemaker/model/status";
 import { findExpiringCertificates } from "../configuration/model/certificates";
 import { certificatesProgram, deliveryProgram, type DeliveryReport } from "./model/delivery";
 import { callNodes, tryCallNode, type CallResult } from "../../pacemaker/nodes/runProgram";
@@ -31,12 +31,11 @@ export async function readDeliveries(
 /** Warns about each certificate of an SMTP service that expires soon. A node that cannot be asked is left out. */
 export async function warnOfExpiringCertificates(
   session: NodeClient,
-  { nodes }: ClusterStatus,
+  status: ClusterStatus,
   resource: string,
   instance: string,
 ): Promise<void> {
-  const online = nodes.filter((node) => node.online && !node.pending).map(({ name }) => name);
-  const replies = await callNodes(session, online, certificatesProgram, { instance });
+  const replies = await callNodes(session, onlineNodesOf(status), certificatesProgram, { instance });
   const byNode = new Map([...replies].map(([node, certificates = []]) => [node, certificates]));
   for (const { text } of findExpiringCertificates(byNode, Date.now()))
     session.reporter.warnOnce(resource, `${text}. Clients that verify it then send no mail: renew it.`);

@@ -30,13 +30,7 @@ export async function runLocalSmtpDialogue(
   expected: SmtpExpectations,
   scale: TimeoutScale = {},
 ): Promise<Dialogue> {
-  const record: DialogueRecord = {
-    isConnected: false,
-    isEncrypted: false,
-    wire: [],
-    greeting: [],
-    ehlo: [],
-  };
+  const record: DialogueRecord = { isConnected: false, isEncrypted: false, wire: [], greeting: [], ehlo: [] };
   let socket: Socket | undefined;
   try {
     socket = await connectWithTimeout(address, expected.port, scaleLimit(scale, connectTimeoutSeconds));

@@ -73,11 +73,8 @@ export type FailedConnection = SmtpProbe & { readonly port: number; readonly rea
 export async function connectFromHere(session: NodeClient, probes: readonly SmtpProbe[]): Promise<FailedConnection[]> {
   const attempts = probes.map(async (probe) => {
     if (!("port" in probe) || isLinkLocal(probe.address)) return [];
-    const { isConnected, error = "" } = await runLocalSmtpDialogue(
-      probe.address,
-      { port: probe.port },
-      session.connection,
-    );
+    const { address, port } = probe;
+    const { isConnected, error = "" } = await runLocalSmtpDialogue(address, { port }, session.connection);
     return isConnected ? [] : [{ ...probe, reason: error }];
   });
   return (await Promise.all(attempts)).flat();

@@ -4,12 +4,11 @@ import { warnOfRefusingHops } from "./refusingHops";
 import type { StartedResources } from "../../engine/waits/start";
 import type { Cib } from "../../pacemaker/model/cib";
 import { findHotStandby } from "../../pacemaker/model/hotStandby";
-import type { Verify } from "../../engine/sdk/args";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { VerifiedInputs } from "../../resources/hooks";
 import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
 import { PacemakerError } from "../../common/errors";
-import type { ClusterStatus } from "../../pacemaker/model/status";
+import { onlineNodesOf, type ClusterStatus } from "../../pacemaker/model/status";
 import { findDialogueProblems, dialogueProgram, type Dialogue, type SmtpExpectations } from "./model/dialogue";
 import { findNodeByName, type NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { indent } from "../../common/reporter";
@@ -21,170 +20,91 @@ import type { ExecResult } from "../../ssh/exec";
 /** The number of days for which a certificate must remain valid, unless `certificate.days` is set. */
 const defaultCertificateDays = 7;
 
-function toVerification({ certificate, ...others }: Verify): Verification {
-  return { port: 25, ...others, ...(certificate && { certificate: { days: defaultCertificateDays, ...certificate } }) };
-}
-
+/** @throws PacemakerError (cluster) with the unmet expectations and the SMTP transcript. */
 export async function verifyStarted(
   session: ClusterSession,
   inputs: VerifiedInputs,
   started: StartedResources | undefined,
 ): Promise<void> {
   if (!started) return;
-  if (inputs.verify) {
-    const service = serviceToVerify(started.cib, inputs, started.node);
-    await checkFromOutside(session, started.status, service, toVerification(inputs.verify));
-  }
+  const faults = await describeFaults(session, inputs, started);
+  if (faults !== undefined)
+    throw new PacemakerError(
+      "cluster",
+      `${inputs.resourceId} ${faults}\nFix the service's configuration, or correct "verify", and run this again.`,
+    );
   await Promise.all([
     checkIntake(session, started, inputs),
     warnOfRefusingHops(session, [inputs.resourceId, ...(inputs.members ?? [])], started),
   ]);
 }
 
+/** Warns of unmet expectations, and returns whether the service responds as expected. */
 export async function verifyOnRefresh(
   session: ClusterSession,
   inputs: VerifiedInputs,
   { node, cib, status }: Omit<StartedResources, "node"> & { node?: string | undefined },
 ): Promise<boolean> {
-  if (!inputs.verify || node === undefined) return true;
-  const service = serviceToVerify(cib, inputs, node);
-  return recheckFromOutside(session, status, service, toVerification(inputs.verify));
-}
-
-/**
- * Returns the service to check. Its addresses are those of the resource's group, in hot or cold standby, or the
- * resource's own address.
- */
-function serviceToVerify(
-  cib: Cib,
-  { resourceId, group, members: declaredMembers }: VerifiedInputs,
-  node: string,
-): MailService {
-  const members = cib.groups.get(group ?? resourceId)?.members ??
-    declaredMembers ?? [resourceId, ...(findHotStandby(cib, resourceId)?.addresses ?? [])];
-  const addresses = [...new Set(members)].flatMap((id) => {
-    const primitive = cib.primitives.get(id);
-    return primitive?.agent === "ocf:heartbeat:IPaddr2" ? (primitive.options.ip ?? []) : [];
-  });
-  return { resource: resourceId, node, addresses };
-}
-
-/** Where an SMTP check connects from: a node that does not run the service, or the machine that runs Pulumi. */
-export type Viewpoint = "passive" | "pulumi";
-
-/** The expected SMTP responses of a mail service, and where to check them from. */
-export interface Verification extends SmtpExpectations {
-  readonly from?: readonly Viewpoint[];
-}
-
-/** The running mail service to check. */
-export interface MailService {
-  readonly resource: string;
-  /** The node that runs the service. */
-  readonly node: string;
-  readonly addresses: readonly string[];
-}
-
-/** The result of checking one address from one machine. */
-interface CheckResult {
-  readonly from: string;
-  readonly address: string;
-  readonly problems: readonly string[];
-  /** The transcript of the SMTP session. */
-  readonly wire: readonly string[];
-}
-
-/**
- * Runs an SMTP session with each address of the service. By default it connects from a passive node, and from this
- * machine if that can reach the address.
- *
- * @throws PacemakerError (cluster) with the unmet expectations and the SMTP transcript.
- */
-async function checkFromOutside(
-  session: NodeClient,
-  status: ClusterStatus,
-  service: MailService,
-  verification: Verification,
-): Promise<void> {
-  const failedChecks = await findFailedChecks(session, status, service, verification);
-  if (failedChecks.length === 0) return;
-  throw new PacemakerError(
-    "cluster",
-    `${service.resource} is Started on ${service.node}, but does not respond to an SMTP client as "verify" specifies:\n` +
-      `${formatFailedChecks(failedChecks, verification)}\nFix the service's configuration, or correct "verify", and run this again.`,
-  );
-}
-
-/**
- * Runs the same check as `checkFromOutside` for a refresh, and logs unmet expectations as a warning.
- *
- * @returns whether the service responds as expected
- */
-async function recheckFromOutside(
-  session: NodeClient,
-  status: ClusterStatus,
-  service: MailService,
-  verification: Verification,
-): Promise<boolean> {
-  const failedChecks = await findFailedChecks(session, status, service, verification);
-  if (failedChecks.length === 0) return true;
+  const faults = node === undefined ? undefined : await describeFaults(session, inputs, { node, cib, status });
+  if (faults === undefined) return true;
   session.reporter.warn(
-    service.resource,
-    `is Started on ${service.node}, but does not respond to an SMTP client as "verify" specifies:\n` +
-      `${formatFailedChecks(failedChecks, verification)}\nFix the service's configuration; the next "pulumi up" checks it again.`,
+    inputs.resourceId,
+    `${faults}\nFix the service's configuration; the next "pulumi up" checks it again.`,
   );
   return false;
 }
 
-function formatFailedChecks(failedChecks: readonly CheckResult[], { port }: Verification): string {
-  return failedChecks
-    .map(
-      ({ from, address, problems, wire }) =>
-        `- ${address}, port ${port}, seen from ${from}: ${problems.join("; ")}` +
-        (wire.length > 0 ? `\n${indent(wire.slice(0, 40).join("\n"))}` : ""),
-    )
-    .join("\n");
+/** Returns the addresses of the resource's group, in hot or cold standby, or the resource's own address. */
+function addressesToVerify(cib: Cib, { resourceId, group, members: declaredMembers }: VerifiedInputs): string[] {
+  const members = cib.groups.get(group ?? resourceId)?.members ??
+    declaredMembers ?? [resourceId, ...(findHotStandby(cib, resourceId)?.addresses ?? [])];
+  return [...new Set(members)].flatMap((id) => {
+    const primitive = cib.primitives.get(id);
+    return primitive?.agent === "ocf:heartbeat:IPaddr2" ? (primitive.options.ip ?? []) : [];
+  });
 }
 
-/** Checks every address from every viewpoint in parallel, and returns the results that have problems. */
-async function findFailedChecks(
+/**
+ * Runs an SMTP session with each address of the service, all in parallel. By default it connects from a passive node, and
+ * from this machine if that can reach the address.
+ *
+ * @returns the unmet expectations with the transcripts, worded to follow the resource's id. Undefined if there are none.
+ */
+async function describeFaults(
   session: NodeClient,
-  status: ClusterStatus,
-  { resource, node, addresses }: MailService,
-  verification: Verification,
-): Promise<CheckResult[]> {
-  const from = verification.from ?? ["passive", "pulumi"];
+  inputs: VerifiedInputs,
+  { node, cib, status }: StartedResources,
+): Promise<string | undefined> {
+  if (!inputs.verify) return undefined;
+  const { certificate, from = ["passive", "pulumi"], ...others } = inputs.verify;
+  const expected: SmtpExpectations = {
+    port: 25,
+    ...others,
+    ...(certificate && { certificate: { days: defaultCertificateDays, ...certificate } }),
+  };
   const now = new Date();
-  const clusterNode = from.includes("passive") ? await chooseClientNode(session, status, resource, node) : undefined;
-  const results = addresses.flatMap((address) => {
-    const evaluateDialogue = async (
-      origin: string,
-      pendingDialogue: Promise<Dialogue>,
-      ignoreIfUnreachable: boolean,
-    ): Promise<CheckResult[]> => {
-      const dialogue = await pendingDialogue;
-      if (ignoreIfUnreachable && !dialogue.isConnected) return [];
-      const problems = findDialogueProblems(dialogue, verification, now);
-      return [{ from: origin, address, problems, wire: dialogue.wire }];
-    };
-    return [
-      ...(clusterNode
-        ? [evaluateDialogue(clusterNode.node, runSmtpDialogueOnNode(clusterNode, address, verification), false)]
-        : []),
-      ...(from.includes("pulumi")
-        ? [
-            evaluateDialogue(
-              "the machine that runs Pulumi",
-              runLocalSmtpDialogue(address, verification, session.connection),
-              // This machine may have no route to the address. That is an error only if `from` explicitly lists
-              // "pulumi".
-              verification.from === undefined,
-            ),
-          ]
-        : []),
-    ];
-  });
-  return (await Promise.all(results)).flat().filter(({ problems }) => problems.length > 0);
+  const describe = (origin: string, address: string, dialogue: Dialogue): string[] => {
+    const problems = findDialogueProblems(dialogue, expected, now);
+    if (problems.length === 0) return [];
+    const transcript = dialogue.wire.length > 0 ? `\n${indent(dialogue.wire.slice(0, 40).join("\n"))}` : "";
+    return [`- ${address}, port ${expected.port}, seen from ${origin}: ${problems.join("; ")}${transcript}`];
+  };
+  const client = from.includes("passive")
+    ? await chooseClientNode(session, status, inputs.resourceId, node)
+    : undefined;
+  const checkFromNode = async (address: string): Promise<string[]> =>
+    client ? describe(client.node, address, await runSmtpDialogueOnNode(client, address, expected)) : [];
+  const checkFromHere = async (address: string): Promise<string[]> => {
+    if (!from.includes("pulumi")) return [];
+    const dialogue = await runLocalSmtpDialogue(address, expected, session.connection);
+    // This machine may have no route to the address. That is an error only if `from` explicitly lists "pulumi".
+    const isExcused = !dialogue.isConnected && inputs.verify?.from === undefined;
+    return isExcused ? [] : describe("the machine that runs Pulumi", address, dialogue);
+  };
+  const checks = addressesToVerify(cib, inputs).flatMap((address) => [checkFromNode(address), checkFromHere(address)]);
+  const faults = (await Promise.all(checks)).flat();
+  if (faults.length === 0) return undefined;
+  return `is Started on ${node}, but does not respond to an SMTP client as "verify" specifies:\n${faults.join("\n")}`;
 }
 
 /**
@@ -193,13 +113,11 @@ async function findFailedChecks(
  */
 async function chooseClientNode(
   session: NodeClient,
-  { nodes }: ClusterStatus,
+  status: ClusterStatus,
   resource: string,
   active: string,
 ): Promise<ClusterNode | undefined> {
-  const passive = nodes
-    .filter(({ name, online, pending }) => online && !pending && name !== active)
-    .map(({ name }) => name);
+  const passive = onlineNodesOf(status).filter((name) => name !== active);
   for (const name of [...passive, active]) {
     const clusterNode = await findNodeByName(session, name);
     if (clusterNode) return clusterNode;

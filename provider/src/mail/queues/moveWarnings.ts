@@ -2,7 +2,7 @@
 import type { Cib } from "../../pacemaker/model/cib";
 import { findHotStandby } from "../../pacemaker/model/hotStandby";
 import type { TransitionDiff } from "../../pacemaker/model/simulatedActions";
-import type { ClusterStatus } from "../../pacemaker/model/status";
+import { onlineNodesOf, type ClusterStatus } from "../../pacemaker/model/status";
 import { smtpBannerOf, greetingParameters, findListeningProblems } from "../model/listening";
 import { postfixInstanceOfUnit } from "../model/instance";
 import { editMasterCf, type MasterChanges } from "../configuration/model/masterCf";
@@ -99,11 +99,10 @@ export interface PausedPostfix extends Pick<PostfixMove, "service" | "instance" 
 /** Warns of the SMTP ports that are not paused. For a node that cannot read its master.cf, only the program counts. */
 export async function warnOfUnpausedPorts(
   session: NodeClient,
-  { nodes }: ClusterStatus,
+  status: ClusterStatus,
   { service, instance, addresses, ports, master }: PausedPostfix,
 ): Promise<void> {
-  const online = nodes.filter((node) => node.online && !node.pending).map(({ name }) => name);
-  const byNode = await queryNodes(session, online, async (clusterNode) => {
+  const byNode = await queryNodes(session, onlineNodesOf(status), async (clusterNode) => {
     const settings = await readPostfixSettings(clusterNode, instance, ["inet_interfaces"]).catch(() => undefined);
     return findSmtpPorts(editMasterCf(settings?.services.join("\n") ?? "", master), addresses);
   });

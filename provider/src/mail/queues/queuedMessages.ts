@@ -6,7 +6,7 @@ import { printable, printableName } from "../../common/toolOutput";
 import { tryCallNode, callNodes } from "../../pacemaker/nodes/runProgram";
 import type { NodeProgram } from "../../node/program";
 import { withFolderCommand } from "../model/instance";
-import type { ClusterStatus } from "../../pacemaker/model/status";
+import { onlineNodesOf, type ClusterStatus } from "../../pacemaker/model/status";
 
 export interface QueuedRecipient {
   readonly address: string;
@@ -175,10 +175,9 @@ const filtersProgram: NodeProgram<{ unit: string }, string[]> = {
 /** A node that is down, or whose queue the login may not read, has no entry. */
 export async function findQueuedFilters(
   session: NodeClient,
-  { nodes }: ClusterStatus,
+  status: ClusterStatus,
   unit: string,
 ): Promise<QueuedFilter[]> {
-  const online = nodes.filter((node) => node.online && !node.pending).map(({ name }) => name);
-  const byNode = await callNodes(session, online, filtersProgram, { unit });
+  const byNode = await callNodes(session, onlineNodesOf(status), filtersProgram, { unit });
   return [...byNode].flatMap(([node, filters = []]) => filters.map((filter) => ({ node, filter })));
 }

@@ -108,8 +108,7 @@ export async function readQueuesOf(
       try {
         found.set(node, await readQueue(session, clusterNode, instance));
       } catch (error) {
-        const { address } = host;
-        unknown.push({ address, node, error: asPacemakerError(error) });
+        unknown.push({ address: host.address, node, error: asPacemakerError(error) });
       }
     }),
   );

@@ -300,3 +300,7 @@ export const isBlankCluster = ({ nodes, resources }: ClusterStatus): boolean =>
 /** Whether a host with the first status can be a newly installed machine that the other cluster misses. */
 export const isStrayOf = (own: ClusterStatus, { nodes }: ClusterStatus): boolean =>
   isBlankCluster(own) && nodes.length > 1 && nodes.some(({ online }) => !online);
+
+/** Returns the names of the nodes that are online and have finished joining. */
+export const onlineNodesOf = ({ nodes }: ClusterStatus): string[] =>
+  nodes.filter(({ online, pending }) => online && !pending).map(({ name }) => name);
