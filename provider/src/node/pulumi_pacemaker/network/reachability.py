@@ -69,8 +69,7 @@ def main(udp: List[Path], tcp: List[Tuple[str, int]]) -> object:
             blocked_tcp.add(index)
 
     threads = [
-        threading.Thread(target=connect, args=(index, address, port))
-        for index, (address, port) in enumerate(tcp)
+        threading.Thread(target=connect, args=(index, address, port)) for index, (address, port) in enumerate(tcp)
     ]
     for thread in threads:
         thread.start()

@@ -27,7 +27,6 @@ def listen(sensor: Sensor) -> None:
 
 
 def main(**request: Any) -> object:
-    """`SurveyRequest` in mail/intake/model/network.ts describes the fields."""
     scope = Scope(**request["scope"])
     sensor = Sensor(kernel.read_tables(), Allowance(MOST_FRAMES), len(ROUND_SECONDS), len(ROUND_SECONDS))
     sensor.update(scope, [report_from(one) for one in request.get("peers", [])])

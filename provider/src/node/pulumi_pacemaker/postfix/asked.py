@@ -1,4 +1,4 @@
-"""Lists every server of the given services as AskedServer (cli/adopt/postfix/server.ts). It reads nothing on the node."""
+"""Lists every server of the given services as AskedServer (adopt/postfix/server.ts). It reads nothing on the node."""
 
 import json
 import re
