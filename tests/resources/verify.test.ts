@@ -3,6 +3,7 @@ import { captureStderr } from "./captureStderr";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { floatingIp, resourceGroup } from "../support/provider";
+import { requestTo } from "../../harness/nodeRequest";
 
 const stderr = captureStderr();
 
@@ -18,9 +19,15 @@ const dialogue = (greeting: string) => ({
 async function setting(greeting: string) {
   const { cluster, connection } = newCluster();
   const says = { greeting };
+  const dialogues: { node: string; request: object }[] = [];
   for (const node of cluster.nodes)
-    node.answer = (argv) =>
-      argv.includes("python3") ? { code: 0, stderr: "", stdout: JSON.stringify(dialogue(says.greeting)) } : undefined;
+    node.answer = (argv, { stdin }) => {
+      const request = requestTo<object>("intake.outside", stdin);
+      if (request) dialogues.push({ node: node.name, request });
+      return argv.includes("python3")
+        ? { code: 0, stderr: "", stdout: JSON.stringify(dialogue(says.greeting)) }
+        : undefined;
+    };
   const address = {
     connection,
     resourceId: "smtp_ip",
@@ -31,27 +38,16 @@ async function setting(greeting: string) {
   const verify = { banner: "mail.example.org", from: ["passive"] };
   const group = { connection, resourceId: "smtp", members: ["smtp_ip"], verify };
   await floatingIp.create(address);
-  const dialogueCount = () => cluster.log.filter((line) => line.includes("python3 - {")).length;
-  return { cluster, says, address, group, dialogueCount };
+  return { cluster, says, address, group, dialogues };
 }
 
 describe("verify", () => {
   test("checks the address of a started group from a passive node", async () => {
-    const { cluster, group } = await setting("220 mail.example.org ESMTP");
+    const { cluster, group, dialogues } = await setting("220 mail.example.org ESMTP");
     await resourceGroup.create(group);
-    const [dialogueCommand, ...more] = cluster.log.filter((line) => line.includes("python3 - {"));
-    assert.deepEqual(more, []);
-    const { node, given } =
-      /^(?<node>\S+): .*python3 - (?<given>.*)$/.exec(dialogueCommand ?? "")?.groups ?? assert.fail(dialogueCommand);
-    assert.notEqual(node, cluster.runsOn("smtp_ip"));
-    assert.deepEqual(JSON.parse(given!), {
-      address: "192.0.2.25",
-      port: 25,
-      isWrapped: false,
-      wantsTls: false,
-      answerSeconds: 15,
-      mostLines: 100,
-    });
+    const request = { address: "192.0.2.25", port: 25, seconds: 15, most_lines: 100, tls: "none" };
+    assert.equal(cluster.runsOn("smtp_ip"), "node-01");
+    assert.deepEqual(dialogues, [{ node: "node-02", request }]);
   });
 
   test("fails the change with the SMTP transcript", async () => {
@@ -63,9 +59,9 @@ describe("verify", () => {
   });
 
   test("checks again after a member changes, although the group is unchanged", async () => {
-    const { address, group, says, dialogueCount } = await setting("220 mail.example.org ESMTP");
+    const { address, group, says, dialogues } = await setting("220 mail.example.org ESMTP");
     await resourceGroup.create(group);
-    const before = dialogueCount();
+    const before = dialogues.length;
     says.greeting = "220 other.example.org ESMTP";
     const old = { ...address, verify: group.verify };
     const change = { ...old, ip: "192.0.2.26" };
@@ -73,7 +69,7 @@ describe("verify", () => {
       floatingIp.update("smtp_ip", old, change),
       /smtp_ip is Started .* 192\.0\.2\.26, port 25, seen from/s,
     );
-    assert.equal(dialogueCount(), before + 1);
+    assert.equal(dialogues.length, before + 1);
   });
 
   test("a refresh warns of a failed check, and the next update checks again", async () => {
