@@ -7,7 +7,7 @@ import type { TestContext } from "node:test";
 import type { Lab } from "../../lab";
 import { nodePaths } from "../../lab/paths";
 import { clientAddress } from "../../lab/plan";
-import { makeProject, type Project } from "../cluster";
+import { makeProject, type Project, type ProjectOptions } from "../cluster";
 import { offerPackages } from "../cluster/packages";
 import { trustHostKey } from "../examples/life";
 import { REPO } from "../places";
@@ -49,8 +49,8 @@ export function editProgram({ dir }: Project, from: string, to: string): () => v
 }
 
 /** A project that logs in with known_hosts and the key in its configuration, which names no host. */
-export async function relayProject(t: TestContext, lab: Lab, folder: string): Promise<Project> {
-  const project = await makeProject(t, lab, { program: { folder }, env: { LAB: "" } });
+export async function relayProject(t: TestContext, lab: Lab, options: ProjectOptions): Promise<Project> {
+  const project = await makeProject(t, lab, { ...options, env: { LAB: "" } });
   for (const [address, key] of Object.entries(lab.hostKeys)) trustHostKey(project, address, key);
   await project.configure({}, { "pacemaker:connection.privateKey": readFileSync(lab.privateKeyPath, "utf8") });
   return project;
@@ -62,7 +62,7 @@ export async function exampleOn(t: TestContext, lab: Lab, { authority }: Surroun
     await offerPackages(lab, name, relayPackages);
     cpSync(authority.path, join(nodePaths(lab.name, name).root, "usr/local/share/ca-certificates/lab.crt"));
   }
-  const project = await relayProject(t, lab, join(REPO, "examples/mail-relay"));
+  const project = await relayProject(t, lab, { program: { folder: join(REPO, "examples/mail-relay") } });
   const { key, cert } = await authority.issue("mail.example.org");
   const secrets = { dkim2026: newDkimKey(), dkim2027: newDkimKey(), smarthostPassword: passwords.smarthost };
   await project.configure(

@@ -50,7 +50,7 @@ export async function startSite(t: TestContext, { suite, stage, oldServer }: Sit
   } else await Promise.all(lab.nodes.map(({ name }) => installPackage(lab, name, packages, ":")));
   const nextHop = await startNextHop(t, lab);
   await configureFullRelay(lab, oldServer);
-  const project = await relayProject(t, lab, join(REPO, "examples/mail-relay"));
+  const project = await relayProject(t, lab, { program: { folder: join(REPO, "examples/mail-relay") } });
   writeFileSync(join(project.dir, "index.ts"), programOf("docs/getting-started/migration.md", "Write the program"));
   const page = new MigrationPage(project, addressOf(lab, oldServer));
   return { lab, page, nextHop, deferred: await deferMail(lab, oldServer) };

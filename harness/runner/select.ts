@@ -10,8 +10,8 @@ export const STANDARD_CLUSTER_TESTS: readonly string[] = [
   "everyType", // each resource type is created, updated, refreshed and deleted; a replacement
   "life/golden", // upgrades from stored states, among them the last release
   "package", // the installs from a git URL and from the tarball
-  "smtp-stack", // the main job with a failover, on Debian 12
-  "smtp-stack-trixie", // the same on Debian 13
+  "readme", // the README's MailRelay, with mail, a planned move and a power cut, on Debian 12
+  "smtp-stack", // an SmtpStack from up to destroy, with a failover, on Debian 13
   "postfix/delivery", // a planned move under load, mail on a passive node, and the health check with a hung Postfix
   "text/fidelity", // free text arrives as it is written, on Debian 12 and 13
   "config/constraintChanges", // constraints are replaced and deleted without a forbidden start
@@ -22,9 +22,9 @@ export const STANDARD_CLUSTER_TESTS: readonly string[] = [
   "transaction/writers", // concurrent writers
 ].map((name) => `tests/cluster/${name}.test.ts`);
 
-/** The path prefixes of what `npm test` runs beside the unit tests: quick system tests, and one SmtpStack on a lab. */
+/** The path prefixes of what `npm test` runs beside the unit tests: quick system tests, and the README's program. */
 export const FIRST_VISIT: readonly string[] = [
-  "tests/cluster/smtp-stack.test.ts",
+  "tests/cluster/readme.test.ts",
   "tests/drbd/",
   "tests/engine.",
   "tests/examples/smtpStack.",
@@ -47,7 +47,7 @@ const hasLongFiles = (file: string): boolean =>
 /** The file that runs the unit tests. */
 export const UNIT_SUITE = "scripts/testing/unitSuite.ts";
 
-const isCluster = (file: string): boolean => file.startsWith("tests/cluster/");
+export const isCluster = (file: string): boolean => file.startsWith("tests/cluster/");
 
 /** A unit test needs only Node.js and a shell. A system test also needs sshd, Python, real time or the built package. */
 export const isUnitTest = (file: string): boolean => !isCluster(file) && !file.endsWith(".system.test.ts");
