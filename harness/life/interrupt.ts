@@ -11,7 +11,7 @@ export type Interruption = "provider" | "CLI" | "connection";
 /** Each ends what it is named after, and tells whether there was something to end. */
 const interruptions: Record<Interruption, (lab: Lab, cli: number) => Promise<boolean>> = {
   provider: async (_lab, cli) => end(cli, (argv) => argv.some((word) => word.includes("dynamic-provider"))),
-  CLI: async (_lab, cli) => end(cli, ([program]) => program?.split("/").at(-1) === "pulumi"),
+  CLI: async (_lab, cli) => killCli(cli),
   connection: async (lab) => {
     const established = "ss -Htnp state established '( sport = :22 )'";
     const killed = await onEveryNode(
@@ -62,6 +62,11 @@ function end(cli: number, matches: (argv: string[]) => boolean): boolean {
   const victims = all.filter(({ argv }) => matches(argv));
   orphans.push(...all.filter((one) => !victims.includes(one)));
   return victims.filter(({ pid }) => kill(pid)).length > 0;
+}
+
+/** Kills the CLI alone, and tells whether it was running. Its language host would run for ever, and ends with the test file. */
+export function killCli(cli: number): boolean {
+  return end(cli, ([program]) => program?.split("/").at(-1) === "pulumi");
 }
 
 function kill(pid: number): boolean {

@@ -18,6 +18,7 @@ import {
   changesIn,
   family,
   interrupted,
+  killCli,
   slowStop,
   type Interruption,
   type Step,
@@ -96,7 +97,7 @@ onLab(oneSuite("bookworm"), "a killed run", (lab) => {
       return Object.values(found).some((one) => one !== "") || undefined;
     });
     const providers = providersOf(cli);
-    process.kill(cli, "SIGKILL");
+    assert.ok(killCli(cli));
     await waiting;
     await checkAndUnlock(providers);
     await removeFlags();
