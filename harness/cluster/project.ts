@@ -136,6 +136,7 @@ export async function makeProject(test: TestContext, lab: TestLab, options: Proj
       ip: lab.floatingAddress,
       cidrNetmask: lab.cidrNetmask,
     }),
+    PACEMAKER_TEST_OWNER: process.env.PACEMAKER_TEST_OWNER ?? "", // by which the runner finds what is left running
     ...options.env,
   };
   const ownProcesses = options.ownProcesses ?? options.nodeModules !== undefined;

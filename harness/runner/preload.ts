@@ -1,10 +1,12 @@
 /** Loaded into the process of each test file, before the file itself. */
 import { claimLane } from "./lanes";
+import { ownerOf } from "./leftovers";
 
 function prepareTestProcess(): void {
   // Node's report does not name the files. This line does, and it tells run.ts whose events follow.
   console.log(`\n# ${process.argv[1]?.replace(`${process.cwd()}/`, "")}`);
   claimLane(process.env);
+  process.env.PACEMAKER_TEST_OWNER = ownerOf(process.ppid, process.argv[1]!);
 
   // Node 20 applies the timeout to the whole file. Node 24 applies it to each test, and would wait for ever for a
   // process that something holds open.

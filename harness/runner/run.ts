@@ -7,6 +7,7 @@ import { run } from "node:test";
 import { spec, type TestEvent } from "node:test/reporters";
 import { pathToFileURL } from "node:url";
 import { BriefReport } from "./briefReport";
+import { endLeftovers } from "./leftovers";
 import type { Tally } from "./tally";
 
 export interface FileResult extends Tally {
@@ -39,7 +40,10 @@ export async function runFiles(
   setMaxListeners(0, signal);
   const options = { files, concurrency, timeout, signal, execArgv: [preload] };
   const brief = isBrief ? new BriefReport(console.log) : undefined;
-  const events = counting(run(options), files, signal, (result) => {
+  const events = counting(run(options), files, signal, async (result) => {
+    const leftovers = await endLeftovers(result.file);
+    for (const command of leftovers) console.log(`${result.file} has left a process behind: ${command}`);
+    if (leftovers.length > 0) result.failed++;
     brief?.onResult(result);
     onResult(result);
   });
@@ -63,20 +67,20 @@ async function* counting(
   events: AsyncIterable<TestEvent>,
   files: readonly string[],
   signal: AbortSignal,
-  onResult: (result: FileResult) => void,
+  onResult: (result: FileResult) => Promise<void>,
 ): AsyncGenerator<FileEvent> {
   const results = new Map<string, FileResult>(
     files.map((file) => [file, { file, passed: 0, failed: 0, skipped: 0, seconds: 0 }]),
   );
   const completed = new Set<FileResult>();
   let current: FileResult | undefined;
-  const turnTo = (next: FileResult | undefined): void => {
-    if (current && current !== next && completed.has(current)) onResult(current);
+  const turnTo = async (next: FileResult | undefined): Promise<void> => {
+    if (current && current !== next && completed.has(current)) await onResult(current);
     current = next;
   };
   for await (const event of events) {
     if (event.type === "test:stdout" || event.type === "test:stderr") {
-      turnTo(results.get(event.data.file) ?? current);
+      await turnTo(results.get(event.data.file) ?? current);
     } else if (event.type === "test:complete" && !signal.aborted) {
       const result = results.get(event.data.name);
       if (result) {
@@ -86,14 +90,14 @@ async function* counting(
     } else if (event.type === "test:pass" || event.type === "test:fail") {
       // Node reports a file as a test only if it crashed, timed out or has no tests.
       const wholeFile = results.get(event.data.name);
-      turnTo(wholeFile ?? current);
+      await turnTo(wholeFile ?? current);
       const outcome = wholeFile ? "failed" : outcomeOf(event);
       if (current && outcome) current[outcome]++;
     }
     // After an interruption Node would list every remaining file as a failure.
     if (!signal.aborted) yield { event, file: current?.file };
   }
-  turnTo(undefined);
+  await turnTo(undefined);
 }
 
 /** A suite counts only if it is skipped or one of its own hooks has failed. */
