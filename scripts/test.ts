@@ -1,5 +1,7 @@
 // npm test -- [--lanes N] [--suite NAME] [rest | fast | cluster | PART_OF_A_PATH...]
 // npm run test:all -- [--lanes N] [--suite NAME] [--restart] [fast | cluster | PART_OF_A_PATH...]
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { selectableSuites, suites } from "../lab";
 import { oneSuite } from "../harness/cluster/suites";
@@ -7,7 +9,7 @@ import { cacheRoot, REPO } from "../harness/places";
 import { announce, findInstalls } from "../harness/runner/announcement";
 import { prepareCluster, withLanes } from "../harness/runner/cluster";
 import { findSkips, thisMachine } from "../harness/runner/needs";
-import { cleanCommit, hasPassed, Progress } from "../harness/runner/progress";
+import { hasPassed, Progress, readTree } from "../harness/runner/progress";
 import { runFiles, type FileResult } from "../harness/runner/run";
 import { findTests, isUnitTest, select, UNIT_SUITE } from "../harness/runner/select";
 import { abortOnSignals } from "../harness/runner/signals";
@@ -18,15 +20,13 @@ import { isCI } from "../harness/runner/tally";
 const FAST_TIMEOUT = 30 * 60_000;
 const CLUSTER_TIMEOUT = 70 * 60_000;
 
-function openProgress(restart: boolean, suite: string | undefined): Progress | undefined {
-  const commit = cleanCommit(REPO);
-  if (commit === undefined) {
-    console.log("The working tree is not a clean commit, so this run cannot be resumed.");
+function openProgress(suite: string | undefined): Progress | undefined {
+  if (!existsSync(join(REPO, ".git"))) {
+    console.log("This is not a git checkout, so the results are not kept.");
     return undefined;
   }
-  const progress = new Progress(REPO, commit, cacheRoot(), suite);
-  if (restart) progress.forget();
-  console.log(`The results of commit ${commit} are kept in ${progress.path}.`);
+  const progress = new Progress(join(cacheRoot(), "test-results"), () => readTree(REPO), suite);
+  console.log(`The results are kept in ${progress.folder}.`);
   return progress;
 }
 
@@ -58,8 +58,9 @@ async function main(): Promise<number> {
   const system = selection.fast.filter((file) => !isUnitTest(file));
   const files = [...unit, ...system, ...selection.cluster];
 
-  const progress = all ? openProgress(restart, suite) : undefined;
-  const results = (progress?.history() ?? []).filter(({ file }) => files.includes(file));
+  const progress = all ? openProgress(suite) : undefined;
+  if (restart) for (const file of files) progress?.forget(file);
+  const results = files.flatMap((file) => progress?.history(file) ?? []);
   const isPending = (file: string): boolean => !results.some((result) => result.file === file && hasPassed(result));
   const machine = thisMachine();
   const skips = findSkips(REPO, selection, machine);
@@ -76,7 +77,8 @@ async function main(): Promise<number> {
   console.log(announce({ ...tiers, installs: findInstalls(tiers, labSuites, machine), skips, unselected }).join("\n"));
   const onResult = (result: FileResult): void => {
     results.push(result);
-    if (progress?.record(result) === false) console.log(`The working tree has changed: ${result.file} is not kept.`);
+    if (progress?.record(result) === false)
+      console.log(`The result of ${result.file} is not kept: its inputs have changed.`);
   };
 
   // Both preparations may run apt-get, so they do not overlap. The cluster's builds overlap with the fast tests.

@@ -1,42 +1,42 @@
-/** The results of `npm run test:all` for one commit. They are kept in the cache folder, so that a run can resume. */
+/** The results of `npm run test:all`. Each is kept in the cache folder, under a digest of the files that it depends on. */
 import { execFileSync } from "node:child_process";
-import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { createHash } from "node:crypto";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { TestInputs, type Tree } from "./inputs";
 import type { FileResult } from "./run";
 
-/** The commit that is checked out, or undefined if the working tree differs from it. */
-export function cleanCommit(repo: string): string | undefined {
-  const git = (...args: string[]): string =>
-    execFileSync(
-      "git",
-      // With an explicit --git-dir, git accepts a checkout that belongs to another user.
-      ["--git-dir", join(repo, ".git"), "--work-tree", repo, ...args],
-      { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] },
-    ).trim();
-  try {
-    return git("status", "--porcelain") ? undefined : git("rev-parse", "HEAD");
-  } catch {
-    return undefined;
-  }
+/** Reads the files that a commit of the whole working tree would have. */
+export function readTree(repo: string): Tree {
+  // With an explicit --git-dir, git accepts a checkout that belongs to another user.
+  const checkout = ["--git-dir", join(repo, ".git"), "--work-tree", repo];
+  const list = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"];
+  const files = execFileSync("git", [...checkout, ...list], { cwd: repo, encoding: "utf8" })
+    .split("\0")
+    .filter((path) => statSync(join(repo, path), { throwIfNoEntry: false })?.isFile());
+  return new Map(files.map((path) => [path, readFileSync(join(repo, path))]));
 }
 
 export class Progress {
-  readonly path: string;
+  private readonly atStart: TestInputs;
 
-  /** @param suite the release of `--suite`, whose results are kept apart from those of a usual run */
+  /**
+   * @param read returns the working tree as it is at that moment
+   * @param suite the release of `--suite`, whose results are kept apart from those of a usual run
+   */
   constructor(
-    private readonly repo: string,
-    readonly commit: string,
-    cache: string,
-    suite?: string,
+    readonly folder: string,
+    private readonly read: () => Tree,
+    private readonly suite = "",
   ) {
-    this.path = join(cache, "test-results", `${commit}${suite ? `-${suite}` : ""}.jsonl`);
+    this.atStart = new TestInputs(read());
   }
 
-  /** Every recorded result, oldest first. A file has several if it was run again after a failure. */
-  history(): FileResult[] {
-    if (!existsSync(this.path)) return [];
-    return readFileSync(this.path, "utf8")
+  /** The results of a test file with its present inputs, oldest first. It has several if it ran again after a failure. */
+  history(file: string): FileResult[] {
+    const path = this.pathOf(file);
+    if (!existsSync(path)) return [];
+    return readFileSync(path, "utf8")
       .split("\n")
       .flatMap((line) => {
         try {
@@ -47,16 +47,21 @@ export class Progress {
       });
   }
 
-  /** Records nothing once the working tree has changed, because the result may not be that of the commit. */
+  /** Records nothing if an input has changed during the run, because the test may have seen either version. */
   record(result: FileResult): boolean {
-    if (cleanCommit(this.repo) !== this.commit) return false;
-    mkdirSync(dirname(this.path), { recursive: true });
-    appendFileSync(this.path, `\n${JSON.stringify(result)}`);
+    if (new TestInputs(this.read()).digestOf(result.file) !== this.atStart.digestOf(result.file)) return false;
+    mkdirSync(this.folder, { recursive: true });
+    appendFileSync(this.pathOf(result.file), `\n${JSON.stringify(result)}`);
     return true;
   }
 
-  forget(): void {
-    rmSync(this.path, { force: true });
+  forget(file: string): void {
+    rmSync(this.pathOf(file), { force: true });
+  }
+
+  private pathOf(file: string): string {
+    const key = JSON.stringify([file, this.suite, this.atStart.digestOf(file)]);
+    return join(this.folder, `${createHash("sha256").update(key).digest("hex")}.jsonl`);
   }
 }
 

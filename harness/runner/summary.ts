@@ -31,7 +31,7 @@ export function summarize({ files, results, labsLeft, ci, isBrief }: RunOutcome)
   const slowest = [...latest].sort((a, b) => b.seconds - a.seconds);
   const lines = [
     ...section("Each file, slowest first:", isBrief ? [] : slowest.map(describe)),
-    ...section("Earlier results on this commit that a later run has replaced:", repeated.map(describe)),
+    ...section("Earlier results with the same inputs that a later run has replaced:", repeated.map(describe)),
     ...section("Files with failed or skipped tests:", latest.filter((result) => !hasPassed(result)).map(describe)),
     ...section("Files that did not run, counted as skipped:", notRun),
     ...section("Labs that are still up:", labsLeft),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -20,7 +20,7 @@ suite("the selection of test files", () => {
   test("divides all fast tests and the standard cluster tests between the first visit and the rest", () => {
     const existing = findTests(REPO);
     const [first, rest] = [select(existing, [], false), select(existing, ["rest"], false)];
-    assert.deepEqual(first.cluster, ["tests/cluster/smtp-stack.test.ts"]);
+    assert.deepEqual(first.cluster, ["tests/cluster/readme.test.ts"]);
     assert.deepEqual([...first.cluster, ...rest.cluster].sort(), STANDARD_CLUSTER_TESTS.toSorted());
     assert.deepEqual(
       [...first.fast, ...rest.fast].sort(),
@@ -228,6 +228,23 @@ suite("npm test", () => {
     for (const text of ["wrong value", "at load", "left over"]) assert.ok(output.includes(text), output);
   });
 
+  test("fails a file that leaves a process behind, and ends that process", async (t) => {
+    const { root, run } = checkout(t, {
+      good: `test("a", () => {});`,
+      leaves: `test("a", () => {
+        const child = require("node:child_process").spawn("sleep", ["600"], { stdio: "ignore" });
+        child.unref();
+        fs.writeFileSync(log + ".pid", String(child.pid));
+      });`,
+    });
+    const { closing, output } = await run(["fast"]);
+    assert.equal(closing, "2 passed, 1 failed", output);
+    assert.match(output, /^tests\/leaves.system.test.ts has left a process behind: sleep 600$/m);
+    // A process that has ended has no command line, even if nobody has collected its exit code yet.
+    const cmdline = `/proc/${readFileSync(join(root, "log.pid"), "utf8")}/cmdline`;
+    assert.equal(spawnSync("cat", [cmdline], { encoding: "utf8" }).stdout, "");
+  });
+
   test("ends a file that hangs, and counts it as failed", (t) => {
     const { repo } = checkout(t, { hangs: "setInterval(() => {}, 1000);" });
     writeFileSync(
@@ -303,13 +320,12 @@ suite("npm run test:all", () => {
     assert.match(output, /replaced:\n {2}tests\/b.system.test.ts: 0 passed, 1 failed/);
   });
 
-  test("does not reuse results from another commit or from a modified working tree", async (t) => {
+  test("keeps a pass over a commit that changes no input, and not over an uncommitted change", async (t) => {
     const { repo, commit, run } = checkout(t, { a: passes });
     await run(["--all"]);
     commit();
+    assert.deepEqual((await run(["--all"])).started, []);
     writeFileSync(join(repo, "edited"), "");
-    assert.deepEqual((await run(["--all"])).started, ["a"]);
-    rmSync(join(repo, "edited"));
     assert.deepEqual((await run(["--all"])).started, ["a"]);
   });
 });
