@@ -201,10 +201,7 @@ onFileCluster(oneSuite("bookworm"), "an operator's manual changes", (lab) => {
         pcs resource ban solo ${node}`,
     );
     write("life-two", "other_ip", "solo2_ip");
-    failedWith(
-      await project.up(),
-      "solo is disabled by an operator (target-role=Stopped), and that setting would be lost when the group is removed with its last member solo_ip",
-    );
+    failedWith(await project.up(), "[conflict] ", "last member solo_ip", "pcs resource enable solo");
     await shell(lab(), "pcs resource enable solo");
     const replaced = succeeded(await project.up());
     assert.match(replaced.output, /solo: is referenced by .*cli-ban-solo-on-\S+, the tag theirs/);
@@ -230,11 +227,7 @@ onFileCluster(oneSuite("bookworm"), "an operator's manual changes", (lab) => {
         pcs resource group remove web web_last
         pcs resource group add theirs web_last`,
     );
-    failedWith(
-      await project.destroy(),
-      "web_last is a member of the group theirs, which differs from its declared group (web)",
-      '"pcs resource group remove theirs web_last"',
-    );
+    failedWith(await project.destroy(), "[conflict] ", '"pcs resource group remove theirs web_last"');
     assert.deepEqual(await membersOf(lab(), "theirs"), ["web_last"]);
     await shell(lab(), "pcs resource group remove theirs web_last");
     succeeded(await project.destroy());

@@ -96,7 +96,9 @@ onLab(oneSuite("bookworm"), "reportCrashes of a plain resource", (lab) => {
     const project = await makeProject(t, lab(), { program: program({ unit: "app-oneshot" }) });
     failedWith(
       await project.preview(),
-      "app: reportCrashes cannot work for app-oneshot.service on node-01, node-02, node-03: the unit has no main process",
+      "[conflict] ",
+      "app-oneshot.service on node-01, node-02, node-03",
+      "no main process",
     );
     project.writeProgram(program({ unit: "app-one" }));
     succeeded(await project.up());

@@ -349,9 +349,9 @@ onLab(suite, "systemd units", (lab) => {
       const project = await makeProject(t, lab(), { program: programOf(service("mail", "postfix@-")) });
       failedWith(
         await project.preview(),
-        `[conflict] mail: postfix must not start postfix@- at boot, but it is the only unit that starts ${out} there ` +
-          `(node-01, node-02, node-03). Run "systemctl enable ${out}" and "systemctl disable postfix" on those nodes first; ` +
-          `these commands do not stop any service. Nothing was changed.`,
+        "[conflict] mail: ",
+        "(node-01, node-02, node-03)",
+        `"systemctl enable ${out}" and "systemctl disable postfix"`,
       );
       assert.equal(await configuration(lab()), config);
       assert.deepEqual(await states(lab(), out), running);

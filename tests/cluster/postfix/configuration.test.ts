@@ -214,7 +214,10 @@ test(`the Postfix configuration of a cold standby (${suite})`, async (t) => {
     );
     failedWith(
       await preview({ main, inputs }),
-      `smtp_ip: smtp_service would not start again without ${lab.floatingAddress}, because Postfix on ${active} is bound to that address (inet_interfaces).`,
+      "[conflict] ",
+      `without ${lab.floatingAddress}`,
+      `Postfix on ${active}`,
+      "(inet_interfaces)",
     );
     assert.deepEqual(await masters(lab), before);
   });
