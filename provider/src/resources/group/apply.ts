@@ -1,28 +1,27 @@
 /** Creates and updates a ResourceGroup. */
-import { observeRecent } from "../../cluster/cibReader";
-import type { Observation } from "../../cluster/observation";
-import { stagedMark } from "../../model/markNames";
-import { reclaimContainer } from "../../operations/marks/abandonedGroup";
-import { cleanUpFailedInstances, cleanUpFailures, cleanUpBlocked } from "../../operations/member";
-import { leaveGroup } from "../../operations/leaveGroup";
-import { assertStoppable, stopResources } from "../../operations/stop";
-import { withSurplusInstancesStopped } from "../../operations/surplusInstances";
-import { confineNewMembers } from "../../operations/takeover";
-import { findActiveNode } from "../../await/activeNode";
-import { transact } from "../../cluster/transaction/transact";
+import { observeRecent } from "../../pacemaker/cib/cibReader";
+import type { Observation } from "../../pacemaker/cib/observation";
+import { stagedMark } from "../../pacemaker/model/markNames";
+import { reclaimContainer } from "../../engine/changes/marks/abandonedGroup";
+import { cleanUpFailedInstances, cleanUpFailures, cleanUpBlocked } from "../../engine/changes/member";
+import { leaveGroup } from "../../engine/changes/leaveGroup";
+import { assertStoppable, stopResources } from "../../engine/changes/stop";
+import { withSurplusInstancesStopped } from "../../engine/changes/surplusInstances";
+import { confineNewMembers } from "../../engine/changes/takeover";
+import { findActiveNode } from "../../engine/waits/activeNode";
+import { transact } from "../../pacemaker/transaction/transact";
 import { refusedChange } from "../../common/errors";
-import type { Cib } from "../../model/cib";
-import { groupedMembers, hotStandbyAddresses } from "../../model/hotStandby";
-import { isDisabled, hasStagedMark } from "../../marks/staged";
-import { incomingMembersByGroup, departingMembers, type DeclaredGroup } from "../../plan/group";
-import { findServicesToUnclone, hotStandbyParts, planGroupOrHotStandby } from "../../plan/hotStandby";
+import type { Cib } from "../../pacemaker/model/cib";
+import { groupedMembers, hotStandbyAddresses } from "../../pacemaker/model/hotStandby";
+import { isDisabled, hasStagedMark } from "../../pacemaker/marks/staged";
+import { incomingMembersByGroup, departingMembers, type DeclaredGroup } from "../../pacemaker/plan/group";
+import { findServicesToUnclone, hotStandbyParts, planGroupOrHotStandby } from "../../pacemaker/plan/hotStandby";
 import { applyHotStandby } from "./hotStandby";
-import { replacedId } from "../../lifecycle/replacements";
-import { dependencyTimeoutSeconds, waitForDependencies } from "../../operations/dependencies";
-import type { ClusterSession } from "../../session/clusterSession";
-import type { Applied, ChangeRequest } from "../../lifecycle/resourceType";
+import { replacedId } from "../../engine/lifecycle/replacements";
+import { dependencyTimeoutSeconds, waitForDependencies } from "../../engine/changes/dependencies";
+import type { ClusterSession } from "../../engine/session/clusterSession";
+import type { Applied, ChangeRequest } from "../../engine/lifecycle/resourceType";
 import { adoptionBaseline, desiredGroup, planColdGroup, toDeclaredGroup, withWaitingMembersInError } from "./plan";
-import { checkDepartingServices, checkQueuedMail } from "./postfix/checks";
 import { startMembersThatLeft } from "./formerMembers";
 import type { GroupState, Inputs, State } from "./schema";
 
@@ -37,8 +36,15 @@ export async function applyGroup({
   const { cib, status } = observation;
   const wanted = desiredGroup(session, cib, inputs);
   const baseline = previous ? toDeclaredGroup(previous) : adoptionBaseline(inputs, cib);
-  const mustStopFirst = await checkQueuedMail(session, observation, inputs, previous, baseline?.members);
-  await checkDepartingServices(session, observation, inputs, previous);
+  const mustStopFirst = await session.service.group.checkChange(
+    session,
+    observation,
+    inputs,
+    previous,
+    baseline?.members,
+  );
+  const noLongerRequired = (previous?.requires ?? []).filter((id) => !members.includes(id));
+  await session.service.engine.assertNotUsed(session, observation, noLongerRequired, members);
   await confineNewMembers(session, resourceId, members, singletonsOf(wanted));
   if (inputs.standby === "hot" || previous?.standby === "hot") {
     const result = await applyHotStandby(

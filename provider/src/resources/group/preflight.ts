@@ -1,12 +1,10 @@
 /** Checks a new or changed ResourceGroup against the cluster, without changing anything. */
-import { observeShared } from "../../cluster/cibReader";
-import { previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
-import type { ChangeRequest } from "../../lifecycle/resourceType";
-import { groupPreviewCommands } from "../../preview/resourcePreview";
+import { observeShared } from "../../pacemaker/cib/cibReader";
+import { previousIfSameObject, withoutReplaced } from "../../engine/lifecycle/replacements";
+import type { ChangeRequest } from "../../engine/lifecycle/resourceType";
+import { groupPreviewCommands } from "../../engine/preview/resourcePreview";
 import { assertGroupUnreferenced } from "./declaredReferences";
 import { adoptionBaseline, desiredGroup, toDeclaredGroup, withWaitingMembersInError } from "./plan";
-import { checkQueuedMail } from "./postfix/checks";
-import { checkPostfixListens } from "./postfix/listening";
 import type { Inputs } from "./schema";
 
 export async function preflightGroup({
@@ -17,8 +15,14 @@ export async function preflightGroup({
   const { cib, status } = await observeShared(session);
   const previousOfSameObject = previousIfSameObject(inputs, previous);
   assertGroupUnreferenced(session, cib, toDeclaredGroup(inputs));
-  await checkQueuedMail(session, { cib, status }, inputs, previousOfSameObject, previousOfSameObject?.members);
-  if (!previous && !cib.groups.has(inputs.resourceId)) await checkPostfixListens(session, inputs);
+  await session.service.group.checkChange(
+    session,
+    { cib, status },
+    inputs,
+    previousOfSameObject,
+    previousOfSameObject?.members,
+  );
+  if (!previous && !cib.groups.has(inputs.resourceId)) await session.service.group.checkNew(session, inputs);
   withWaitingMembersInError(cib, inputs, () =>
     groupPreviewCommands(
       withoutReplaced(cib, inputs, previous),

@@ -1,11 +1,10 @@
 /** Waits until a SystemdResource runs. */
-import { waitForMember } from "../../await/hotStandby";
-import { waitForStart } from "../../await/start";
-import { observeRecent } from "../../cluster/cibReader";
-import type { Request } from "../../lifecycle/resourceType";
-import { isInHotStandbyClone } from "../../model/hotStandby";
-import { joinOnceStarted } from "../../operations/requiredService";
-import { verifyStarted } from "../primitives/verify";
+import { waitForMember } from "../../engine/waits/hotStandby";
+import { waitForStart } from "../../engine/waits/start";
+import { observeRecent } from "../../pacemaker/cib/cibReader";
+import type { Request } from "../../engine/lifecycle/resourceType";
+import { isInHotStandbyClone } from "../../pacemaker/model/hotStandby";
+import { joinOnceStarted } from "../../engine/changes/requiredService";
 import { unitOfAgent } from "./plan";
 import type { Inputs, UnitState } from "./schema";
 
@@ -18,7 +17,7 @@ export async function awaitUnitReady({ session, inputs }: Request<Inputs>): Prom
   // The resource may still be in its group's hot standby clone, although it no longer declares a group.
   if (inputs.group !== undefined || isInHotStandbyClone(cib, resourceId)) {
     const started = await waitForMember(session, resourceId, group);
-    await verifyStarted(session, inputs, started);
+    await session.service.address.verifyStarted(session, inputs, started);
     return { registeredUnit };
   }
   const started = await waitForStart(session, resourceId, [resourceId]);

@@ -1,14 +1,13 @@
 /** Reads a SystemdResource from the cluster, for a refresh or an import. */
-import { observeShared } from "../../cluster/cibReader";
-import type { ReadRequest } from "../../lifecycle/resourceType";
-import type { Properties } from "../../manifest/inputs";
-import type { Primitive } from "../../model/cib";
-import { shortUnitName } from "../../model/unit";
-import { readMonitorInterval, readTimeouts } from "../../plan/operations";
-import { readMetaState } from "../../plan/primitive";
-import { importedMemberInputs } from "../primitives/importedInputs";
+import { observeShared } from "../../pacemaker/cib/cibReader";
+import type { ReadRequest } from "../../engine/lifecycle/resourceType";
+import type { Properties } from "../../engine/manifest/inputs";
+import type { Primitive } from "../../pacemaker/model/cib";
+import { shortUnitName } from "../../pacemaker/model/unit";
+import { readMonitorInterval, readTimeouts } from "../../pacemaker/plan/operations";
+import { readMetaState } from "../../pacemaker/plan/primitive";
+import { importedMemberInputs } from "../primitive/importedInputs";
 import { unitOfAgent } from "./plan";
-import { refreshPostfix } from "./postfix/refresh";
 import type { State } from "./schema";
 import { readUnitDrift } from "./unitDrift";
 
@@ -17,10 +16,10 @@ export async function readUnit({ session, state, isInputsOnly }: ReadRequest<Sta
   const primitive = cib.primitives.get(state.resourceId);
   if (!primitive?.agent.startsWith("systemd:")) return undefined;
   const registeredUnit = unitOfAgent(primitive.agent);
-  const postfixOutputs = isInputsOnly ? {} : await refreshPostfix(session, state, status);
+  const serviceOutputs = isInputsOnly ? {} : await session.service.unit.refresh(session, state, status);
   return {
     ...state,
-    ...postfixOutputs,
+    ...serviceOutputs,
     drift: isInputsOnly ? state.drift : await readUnitDrift(session, status, { ...state, registeredUnit }),
     unit: registeredUnit === state.registeredUnit ? state.unit : registeredUnit,
     registeredUnit,
