@@ -10,7 +10,7 @@ import { isCluster } from "./select";
 export type Tree = ReadonlyMap<string, Buffer>;
 
 /** The runner and Pulumi load these for any cluster test. */
-const ENTRY_POINTS = [
+export const ENTRY_POINTS = [
   "harness/runner/preload.ts",
   "provider/src/index.ts",
   "provider/src/provider.ts",
@@ -18,7 +18,7 @@ const ENTRY_POINTS = [
 ];
 
 /** A test that reaches this module may pack the checkout, with its docs and all of its commands. */
-const INSTALLER = "harness/install.ts";
+export const INSTALLER = "harness/install.ts";
 
 const isTestCode = (path: string): boolean => /^(tests|harness|soak)\//.test(path);
 

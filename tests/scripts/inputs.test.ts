@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, test, type TestContext } from "node:test";
-import { TestInputs, type Tree } from "../../harness/runner/inputs";
+import { REPO } from "../../harness/places";
+import { ENTRY_POINTS, INSTALLER, TestInputs, type Tree } from "../../harness/runner/inputs";
 import { Progress } from "../../harness/runner/progress";
 
 const file = "tests/cluster/mail/relay.test.ts";
@@ -84,6 +85,10 @@ test("the result of a fast test depends on every file", () => {
     Object.keys(checkout).filter((path) => !dependsOn(path, "", "tests/unit/plan.test.ts")),
     [],
   );
+});
+
+test("the files from which the search for inputs starts exist", () => {
+  for (const path of [...ENTRY_POINTS, INSTALLER]) assert.ok(existsSync(join(REPO, path)), path);
 });
 
 suite("a kept result", () => {
