@@ -319,11 +319,11 @@ describe("the configuration of a drain", () => {
     assert.match(output, /^chcon --reference=/m);
   });
 
-  test("returns mail only if a person has asked, and the node has no handicap", (t) => {
+  test("returns mail only if a person has asked, and the node has no drain limit", (t) => {
     assert.doesNotMatch(start(t, byHand), /soft_bounce|lifetime/);
     assert.match(start(t, automatic()), keepsMail);
     assert.match(start(t, byHand, "192.0.2.25"), keepsMail);
-    assert.match(start(t, startDrainScript("-", 60, { handicaps: [{ kind: "route", subject: "source" }] })), keepsMail);
+    assert.match(start(t, startDrainScript("-", 60, { limits: [{ kind: "route", subject: "source" }] })), keepsMail);
   });
 
   test("has no transport to a mailbox if storage may be missing", (t) => {

@@ -1,6 +1,6 @@
 /** `queues --drain`: delivers the mail on a node where Postfix is stopped. */
 import type { Connection } from "../../common/connection";
-import { describeHandicaps } from "../../mail/queues/model/drainHandicaps";
+import { describeDrainLimits } from "../../mail/queues/model/drainLimits";
 import { describeQueue, countQueuedMessages, type Queue } from "../../mail/queues/model/queues";
 import { drainQueue, type DrainResult, type DrainOptions } from "../../mail/queues/drain";
 import type { Output, Cli } from "../command";
@@ -24,7 +24,9 @@ export async function drainNode(
     drainQueue(cli.deployment.session(connection), node, { ...options, tell, signal }),
   );
   if (result.services.length > 0) err(`${node}: ran temporary copies of ${result.services.join(", ")}\n`);
-  out(json ? `${JSON.stringify(result, undefined, 2)}\n` : formatDrainResult(result));
+  // The JSON output keeps the name that scripts know.
+  const { limits, ...others } = result;
+  out(json ? `${JSON.stringify({ ...others, handicaps: limits }, undefined, 2)}\n` : formatDrainResult(result));
   return result.remaining > 0 ? 1 : 0;
 }
 
@@ -38,7 +40,7 @@ const earlyEndReasons = {
 /** Formats the result of a drain as one line, followed by the reasons why mail remains. */
 function formatDrainResult(result: DrainResult): string {
   const { node, delivered, bounced, remaining, after, endedBy, isTakenOver } = result;
-  const { reasons, missesService, handicaps, visit } = result;
+  const { reasons, missesService, limits, visit } = result;
   const parts = [
     `${delivered} delivered`,
     ...(bounced > 0 ? [`${bounced} returned to the sender`] : []),
@@ -50,13 +52,13 @@ function formatDrainResult(result: DrainResult): string {
   const held = after.hold > 0 ? " Add --release-hold to deliver the messages on hold too." : "";
   const lines = [`${node}: ${parts.join(", ")}.${end}${held}`];
   if (reasons.length > 0) lines.push("Postfix has logged:", ...reasons.map((reason) => `  ${reason}`));
-  if (handicaps.length > 0 && remaining > after.hold) {
-    lines.push(`The drain has refused to return any mail: ${describeHandicaps(handicaps)}.`);
-    if (handicaps.every(({ kind }) => kind === "relay")) lines.push(`First make sure that the relay accepts ${node}.`);
+  if (limits.length > 0 && remaining > after.hold) {
+    lines.push(`The drain has refused to return any mail: ${describeDrainLimits(limits)}.`);
+    if (limits.every(({ kind }) => kind === "relay")) lines.push(`First make sure that the relay accepts ${node}.`);
     if (visit)
       lines.push(`To deliver it, move Postfix there with "${visit[0]}". When the queue is empty, run "${visit[1]}".`);
   }
-  if (missesService && remaining > 0 && !handicaps.some(({ kind }) => kind === "storage"))
+  if (missesService && remaining > 0 && !limits.some(({ kind }) => kind === "storage"))
     lines.push(
       `If a milter or a filter is stopped on ${node}, add it to "requires", so that a drain with --all-services runs it. Start it by hand only if the cluster does not manage it.`,
     );

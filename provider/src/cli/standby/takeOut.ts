@@ -15,7 +15,7 @@ import { findStandbyRefusal, listNeededIds, refusalError } from "./refusals";
 import { stopStrayUnits } from "./units";
 import { describeActivity, waitUntil, type WaitOptions } from "./wait";
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
-import { describeHandicaps } from "../../mail/queues/model/drainHandicaps";
+import { describeDrainLimits } from "../../mail/queues/model/drainLimits";
 import { countQueuedMessages, describeQueue, toQueueCounts, type Queue } from "../../mail/queues/model/queues";
 import { drainQueue } from "../../mail/queues/drain";
 import { withInterruptSignal } from "../interrupt";
@@ -147,14 +147,14 @@ async function emptyQueue(
       if (countQueuedMessages(queue) > 0) tell(`Delivering the queue of ${node}: ${describeQueue(queue)}`);
     };
     tellQueue(left);
-    const { delivered, bounced, after, reasons, handicaps, endedBy } = await withInterruptSignal(
+    const { delivered, bounced, after, reasons, limits, endedBy } = await withInterruptSignal(
       (text) => tell(text.trim()),
       (signal) => drainQueue(session, node, { instance, seconds, signal, tell: tellQueue }),
     );
     if (endedBy === "person") throw new InterruptedDrain("cluster", `the delivery of the queue was interrupted.`);
     const hindrances = [
       ...(endedBy ? ["the delivery ended before each message was tried"] : []),
-      ...(handicaps.length > 0 ? [describeHandicaps(handicaps)] : []),
+      ...(limits.length > 0 ? [describeDrainLimits(limits)] : []),
       ...reasons,
     ];
     return { instance, delivered, bounced, left: after, reasons: countQueuedMessages(after) > 0 ? hindrances : [] };

@@ -2,8 +2,7 @@
 import type { Cib } from "../../pacemaker/model/cib";
 import { stackAgentId } from "../../pacemaker/model/stackAgents";
 import type { DeliveryReport, Stall, StuckMail } from "../intake/model/delivery";
-import { describeHandicaps, visitCommands } from "../queues/model/drainHandicaps";
-import { findHandicaps } from "../queues/model/drainTies";
+import { describeDrainLimits, visitCommands, findDrainLimits } from "../queues/model/drainLimits";
 import { formatPostfixCommand } from "../model/instance";
 import { describeAge, type QueueStatus } from "../queues/model/queues";
 import { formatDrainCommand } from "../queues/strandedMail";
@@ -109,11 +108,11 @@ function wayOut(
   advice: string,
 ): [string, Remedy] {
   // Advise a drain if none has run yet: the mail may be deliverable without the active node's storage and routes.
-  const handicaps = cause === "undrained" ? [] : findHandicaps(cib, service, queue.directory);
-  if (handicaps.length === 0 && cause !== "unbound")
+  const limits = cause === "undrained" ? [] : findDrainLimits(cib, service, queue.directory);
+  if (limits.length === 0 && cause !== "unbound")
     return [advice, commandRemedy(formatDrainCommand(node, instance), "")];
   return [
-    `${handicaps.length > 0 ? `${describeHandicaps(handicaps)}. ` : ""}Move Postfix there`,
+    `${limits.length > 0 ? `${describeDrainLimits(limits)}. ` : ""}Move Postfix there`,
     inlineRemedy(
       visitCommands(cib, service, node),
       (move, clear) => ` with ${move}. When the queue is empty, run ${clear}`,

@@ -1,7 +1,7 @@
 /** Has each node try the fixed next hops of its Postfix. No message is sent. */
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { managedIpAddress } from "../../pacemaker/model/addresses";
-import { findHandicaps } from "../queues/model/drainTies";
+import { findDrainLimits } from "../queues/model/drainLimits";
 import { nextHopsProgram, type HopTrial } from "./model/nextHops";
 import { findPostfixStacks, type PostfixStack } from "../model/stacks";
 import { stableNodesOf, type ClusterView } from "./intake";
@@ -23,7 +23,7 @@ export function tryNextHops(
     .filter(isWanted)
     .map(async ({ service, instance, addresses }) => {
       // A node that lacks the stack's route or source address would get other answers than after a failover.
-      const routes = findHandicaps(cib, service.id, undefined).filter(({ kind }) => kind === "route");
+      const routes = findDrainLimits(cib, service.id, undefined).filter(({ kind }) => kind === "route");
       const nodes = status.nodes
         .filter(({ online, pending, standby, unclean }) => online && !pending && !standby && !unclean)
         .map(({ name }) => name)

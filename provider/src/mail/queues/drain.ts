@@ -14,8 +14,7 @@ import {
   type DrainOutput,
   type LogPosition,
 } from "./model/drain";
-import { visitCommands, type Handicap } from "./model/drainHandicaps";
-import { findHandicaps } from "./model/drainTies";
+import { visitCommands, findDrainLimits, type DrainLimit } from "./model/drainLimits";
 import { findDrainServices, findPostfixResource } from "./model/drainServices";
 import { drainUnit, formatPostfixCommand } from "../model/instance";
 import { countQueuedMessages, toQueueCounts, type Queue, type QueueStatus } from "./model/queues";
@@ -44,7 +43,7 @@ export interface DrainResult extends DrainCount {
   /** Whether a milter, or a server on the node itself, did not answer. */
   readonly missesService: boolean;
   /** What the node lacks. If there is anything, the drain has refused to return mail. */
-  readonly handicaps: readonly Handicap[];
+  readonly limits: readonly DrainLimit[];
   /** The result of `visitCommands`, if the cluster has this Postfix. */
   readonly visit?: readonly [string, string];
 }
@@ -69,7 +68,7 @@ const systemdGraceSeconds = 30;
 /**
  * Tries once to deliver each queued message on a node where Postfix is stopped, within a time limit. The temporary
  * Postfix listens on loopback only, and stops at once if Pacemaker starts Postfix on that node. Mail that is refused
- * or has expired returns to its sender, unless the node has a handicap.
+ * or has expired returns to its sender, unless the node has a drain limit.
  *
  * @throws PacemakerError (conflict) if Postfix or another drain is running on the node, or an SSH error if the node
  *   cannot be reached.
@@ -88,11 +87,11 @@ export async function drainQueue(
     ? findDrainServices(cib, clusterNode.node, instance, before.folder, runsAllServices, before.directory)
     : [];
   const postfix = cib && findPostfixResource(cib, instance);
-  const handicaps = postfix ? await readHandicaps(clusterNode, cib, postfix.id, before) : [];
+  const limits = postfix ? await readLimits(clusterNode, cib, postfix.id, before) : [];
   const services = countQueuedMessages(before) > (releasesHold ? 0 : before.hold) ? needed : [];
   const startSeconds = 2 * serviceStartSeconds * services.length;
   const unitSeconds = seconds + scaleLimit(clusterNode.host, startSeconds + systemdGraceSeconds);
-  const startScript = startDrainScript(instance, unitSeconds, { services, releasesHold, handicaps }, clusterNode.host);
+  const startScript = startDrainScript(instance, unitSeconds, { services, releasesHold, limits }, clusterNode.host);
   const startReport = parseDrainOutput(await runDrainScript(clusterNode, "start", startScript, startSeconds));
   if (startReport.words.has("runs")) throw postfixRunningError(node, instance, before);
   if (startReport.words.has("busy")) throw drainRunningError(clusterNode, instance);
@@ -119,7 +118,7 @@ export async function drainQueue(
     missesService:
       endReport.milterErrors.length > 0 ||
       endReport.reasons.some((reason) => /^connect to \S*\[(127\.|::1\]|\S*\/)/.test(reason)),
-    handicaps: startReport.handicaps.map(({ kind, subject }) => ({
+    limits: startReport.limits.map(({ kind, subject }) => ({
       kind,
       subject: printable(clusterNode.host, subject),
     })),
@@ -142,19 +141,17 @@ async function readOwnCib(clusterNode: ClusterNode): Promise<Cib | undefined> {
   return xml.trim() === "" ? undefined : parseToolOutput(clusterNode, "the CIB", xml, parseCib);
 }
 
-/** Returns the handicaps that the CIB shows, without the file systems that the node has mounted. */
-async function readHandicaps(
+/** Returns the limits that the CIB shows, without the file systems that the node has mounted. */
+async function readLimits(
   clusterNode: ClusterNode,
   cib: Cib,
   service: string,
   queue: QueueStatus,
-): Promise<Handicap[]> {
-  const handicaps = findHandicaps(cib, service, queue.directory);
-  if (handicaps.length === 0) return [];
+): Promise<DrainLimit[]> {
+  const limits = findDrainLimits(cib, service, queue.directory);
+  if (limits.length === 0) return [];
   const mounts = (await runDrainScript(clusterNode, "list the mounts", "findmnt -ln -o TARGET")).split("\n");
-  return handicaps.filter(
-    ({ subject }) => !mounts.some((one) => one === mountDirectoryOf(cib.primitives.get(subject)!)),
-  );
+  return limits.filter(({ subject }) => !mounts.some((one) => one === mountDirectoryOf(cib.primitives.get(subject)!)));
 }
 
 /**

@@ -4,7 +4,7 @@ import { describeResource } from "../../engine/manifest/manifest";
 import { floatingAddressesOf } from "../../pacemaker/model/addresses";
 import { isNetworkOnly } from "../../pacemaker/model/networkMembers";
 import { networkMembersIn } from "../../pacemaker/model/stackAgents";
-import { describeHandicaps, findBoundAddresses, handicapsAmong } from "./model/drainHandicaps";
+import { describeDrainLimits, findBoundAddresses, drainLimitsAmong } from "./model/drainLimits";
 import { defaultQueueDirectory } from "../spool/model/locate";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { readPlannedPostfix } from "../agents/afterPostfix";
@@ -32,8 +32,8 @@ export async function warnOfDrainLimits(session: ClusterSession, program: readon
       .sort()
       .flatMap((one) => resources.get(one) ?? []);
     const network = program.flatMap(({ inputs }) => (inputs.resourceId === id ? networkMembersIn(inputs.meta) : []));
-    const handicaps = [
-      ...handicapsAmong(tied, queue, network),
+    const limits = [
+      ...drainLimitsAmong(tied, queue, network),
       ...findBoundAddresses(
         settings,
         addresses.map(({ ip }) => ip),
@@ -42,11 +42,11 @@ export async function warnOfDrainLimits(session: ClusterSession, program: readon
     const blocker = membersBefore(program, service)
       .flatMap((one) => resources.get(one) ?? [])
       .find((one) => !isNetworkOnly(one, network) && mountDirectoryOf(one) !== queue);
-    if (!blocker && handicaps.length === 0) continue;
+    if (!blocker && limits.length === 0) continue;
     const problem = blocker
       ? `delivers nothing, because the mail may need ${blocker.id}, which starts before Postfix and is not in "requires" ` +
         `(an agent that only configures the network needs the place "beforeAddress" or "afterAddress")`
-      : `may not deliver all mail: ${describeHandicaps(handicaps)}`;
+      : `may not deliver all mail: ${describeDrainLimits(limits)}`;
     session.reporter.warnOnce(
       id,
       `autoDrain ${problem}. Such mail stays queued on a passive node until Postfix runs there, and "explain --check" reports it.`,

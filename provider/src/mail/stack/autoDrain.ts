@@ -7,7 +7,7 @@ import { chooseDrainServices, type DrainChoice } from "../queues/model/drainServ
 import { drainUnit, postfixInstanceOfUnit } from "../model/instance";
 import type { DrainSettings } from "../../resources/agents/files";
 import { automaticDrainPreamble } from "../queues/model/drain";
-import { filelessAgents } from "../queues/model/drainHandicaps";
+import { filelessAgents } from "../queues/model/drainLimits";
 import { deriveFromReferences } from "../../engine/sdk/reference";
 import { declareClonedAgent, identifyTask, type AgentOwner } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";

@@ -4,7 +4,7 @@ import { runPython } from "../../../common/python";
 import { programOf, shellLibrary } from "../../../node/program";
 import { quoteArgv } from "../../../common/quote";
 import { scaleLimit, type TimeoutScale } from "../../../common/timeoutFactor";
-import { handicapKinds, type Handicap } from "./drainHandicaps";
+import { drainLimitKinds, type DrainLimit } from "./drainLimits";
 import { drainUnit, postfixServiceNames } from "../../model/instance";
 
 /** How long the copy of a service may take to start, and then to listen. */
@@ -43,8 +43,8 @@ export interface DrainPlan {
   readonly services?: readonly string[];
   /** Whether the messages on hold are delivered too. */
   readonly releasesHold?: boolean | undefined;
-  /** Those that the CIB shows. The script looks for further ones. With any handicap, no mail is returned. */
-  readonly handicaps?: readonly Handicap[];
+  /** Those that the CIB shows. The script looks for further ones. With any limit, no mail is returned. */
+  readonly limits?: readonly DrainLimit[];
 }
 
 /**
@@ -57,11 +57,11 @@ export interface DrainPlan {
 export function startDrainScript(
   instance: string,
   seconds: number,
-  { services = [], releasesHold = false, handicaps = [] }: DrainPlan = {},
+  { services = [], releasesHold = false, limits = [] }: DrainPlan = {},
   scale: TimeoutScale = {},
 ): string {
-  const subjectsOf = (kind: Handicap["kind"]): string =>
-    handicaps.flatMap((one) => (one.kind === kind ? one.subject : [])).join(" ");
+  const subjectsOf = (kind: DrainLimit["kind"]): string =>
+    limits.flatMap((one) => (one.kind === kind ? one.subject : [])).join(" ");
   return scriptOf(instance, quoteArgv(["startByHand", ...services]), {
     LIMIT_SECONDS: seconds,
     START_SECONDS: scaleLimit(scale, serviceStartSeconds),
@@ -122,7 +122,7 @@ export interface DrainOutput {
   readonly copies: readonly string[];
   /** The unit or the queue that kept the drain from starting. See `startParts` and `refuseAncientMail` in the scripts. */
   readonly obstacle: { readonly kind: (typeof obstacleKinds)[number]; readonly subject: string } | undefined;
-  readonly handicaps: readonly Handicap[];
+  readonly limits: readonly DrainLimit[];
   /** How often a milter has postponed a message from sendmail. Such a message stays in the maildrop queue. */
   readonly postponed: number;
   /** Why messages were deferred, from Postfix's log. */
@@ -144,7 +144,7 @@ export function parseDrainOutput(text: string): DrainOutput {
     position: { since: numberOf("since"), offset: numberOf("offset") },
     copies: valuesOf("copy"),
     obstacle: obstacleKinds.flatMap((kind) => valuesOf(kind).map((subject) => ({ kind, subject })))[0],
-    handicaps: handicapKinds.flatMap((kind) => valuesOf(kind).map((subject) => ({ kind, subject }))),
+    limits: drainLimitKinds.flatMap((kind) => valuesOf(kind).map((subject) => ({ kind, subject }))),
     postponed: numberOf("postponed"),
     reasons: valuesOf("reason"),
     milterErrors: valuesOf("milter"),

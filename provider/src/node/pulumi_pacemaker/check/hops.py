@@ -25,7 +25,7 @@ LOOK_SECONDS = 15
 CALLED_SECONDS = 4
 # While Postfix defers or returns mail, a result is at most this old.
 TROUBLED_SECONDS = 45
-# `routingAgents` in mail/queues/model/drainHandicaps.ts is the same.
+# `routingAgents` in mail/queues/model/drainLimits.ts is the same.
 ROUTING_AGENTS = re.compile(r":(IPsrcaddr|Route|iface-.*|awseip)$")
 
 

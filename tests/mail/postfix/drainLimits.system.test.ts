@@ -6,8 +6,11 @@ import { test } from "node:test";
 import { ensurePython36 } from "../../../harness/tools/python36";
 import { parseCib } from "../../../provider/src/pacemaker/model/cib";
 import { networkAgents } from "../../../provider/src/pacemaker/model/networkMembers";
-import { filelessAgents, findBoundAddresses } from "../../../provider/src/mail/queues/model/drainHandicaps";
-import { findHandicaps } from "../../../provider/src/mail/queues/model/drainTies";
+import {
+  filelessAgents,
+  findBoundAddresses,
+  findDrainLimits,
+} from "../../../provider/src/mail/queues/model/drainLimits";
 import { primitive } from "../../cli/adopt/primitives";
 import { needsPython36 } from "../../node/node";
 
@@ -58,7 +61,7 @@ for (const [title, parts, isStorage] of [
   test(`${title} ${isStorage ? "may hold" : "does not hold"} mailboxes`, needsPython36, async () => {
     const cib = cibOf(parts);
     assert.deepEqual(
-      findHandicaps(parseCib(cib), "mx", queue),
+      findDrainLimits(parseCib(cib), "mx", queue),
       isStorage ? [{ kind: "storage", subject: "disk" }] : [],
     );
     const script =
@@ -75,9 +78,9 @@ for (const [title, parts, isStorage] of [
     assert.equal(output.trim(), isStorage ? "disk" : "");
   });
 
-test("IPsrcaddr is a handicap", () => {
+test("IPsrcaddr limits a drain", () => {
   const cib = parseCib(cibOf({ members: primitive("source", "ocf:heartbeat:IPsrcaddr") }));
-  assert.deepEqual(findHandicaps(cib, "mx", queue), [{ kind: "route", subject: "source" }]);
+  assert.deepEqual(findDrainLimits(cib, "mx", queue), [{ kind: "route", subject: "source" }]);
 });
 
 test("a floating source address is found in main.cf and master.cf", () => {

@@ -6,24 +6,27 @@ import { isNetworkOnly } from "../../../pacemaker/model/networkMembers";
 import { expandReferences } from "../../configuration/model/references";
 import type { PostfixSetup } from "../../comparison/model/sync";
 import { mountDirectoryOf } from "../../../pacemaker/model/agent";
+import { networkMembersIn, stackAgentOf } from "../../../pacemaker/model/stackAgents";
+import { findTiedIds } from "../../../pacemaker/model/ties";
 
-export const handicapKinds = ["storage", "route", "address", "relay"] as const;
+export const drainLimitKinds = ["storage", "route", "address", "relay"] as const;
 
-export interface Handicap {
-  readonly kind: (typeof handicapKinds)[number];
+/** Something that the node lacks. A refusal may then be the node's fault, so a drain returns no mail to its sender. */
+export interface DrainLimit {
+  readonly kind: (typeof drainLimitKinds)[number];
   /** The id of the resource, the source address, or the relayhost. */
   readonly subject: string;
 }
 
-const descriptions: Record<Handicap["kind"], (subject: string) => string> = {
+const descriptions: Record<DrainLimit["kind"], (subject: string) => string> = {
   storage: (id) => `${id} may hold the mailboxes, so a drain delivers by SMTP only, without milters and filters`,
   route: (id) => `${id} sets the source address or a route on the active node only`,
   address: (ip) => `Postfix sends from ${ip}, which a passive node does not have`,
   relay: (host) => `the relay ${host} may refuse all mail from this node`,
 };
 
-export const describeHandicaps = (handicaps: readonly Handicap[]): string =>
-  handicaps.map(({ kind, subject }) => descriptions[kind](subject)).join("; ");
+export const describeDrainLimits = (limits: readonly DrainLimit[]): string =>
+  limits.map(({ kind, subject }) => descriptions[kind](subject)).join("; ");
 
 /** These and `networkAgents` provide no files. Any other agent may be storage. A block device needs a file system. */
 export const filelessAgents = new RegExp(
@@ -38,13 +41,13 @@ export const filelessAgents = new RegExp(
 /** check/hops.py has the same. */
 const routingAgents = /:(IPsrcaddr|Route|iface-.*|awseip)$/;
 
-/** Returns the handicaps among the resources that are tied to Postfix. A drain does not use a spool. */
-export function handicapsAmong(
+/** Returns the limits among the resources that are tied to Postfix. A drain does not use a spool. */
+export function drainLimitsAmong(
   tied: readonly Pick<Primitive, "id" | "agent" | "options">[],
   queueDirectory: string | undefined,
   networkMembers: readonly string[],
-): Handicap[] {
-  return tied.flatMap((one): Handicap[] => {
+): DrainLimit[] {
+  return tied.flatMap((one): DrainLimit[] => {
     if (routingAgents.test(one.agent)) return [{ kind: "route", subject: one.id }];
     const isSpool = queueDirectory !== undefined && mountDirectoryOf(one) === queueDirectory;
     return isSpool || isNetworkOnly(one, networkMembers) || filelessAgents.test(one.agent)
@@ -57,7 +60,7 @@ export function handicapsAmong(
 export function findBoundAddresses(
   { main, master }: Pick<PostfixSetup, "main" | "master">,
   floating: readonly string[],
-): Handicap[] {
+): DrainLimit[] {
   const wordsOf = (value = ""): string[] =>
     expandReferences(value, new Map(Object.entries(main)))?.match(/[^\s,[\]]+/g) ?? [];
   const lines = [...Object.entries(main).map((pair) => pair.join("=")), ...Object.values(master)];
@@ -81,4 +84,9 @@ export function findBoundAddresses(
 export function visitCommands(cib: Cib, service: string, node: string): [move: string, clear: string] {
   const resource = `--resource ${cib.primitives.get(service)?.group ?? service}`;
   return [`crm_resource --move ${resource} --node ${node}`, `crm_resource --clear ${resource} --node ${node}`];
+}
+
+export function findDrainLimits(cib: Cib, service: string, queueDirectory: string | undefined): DrainLimit[] {
+  const tied = [...findTiedIds(cib, service)].sort().flatMap((id) => cib.primitives.get(id) ?? []);
+  return drainLimitsAmong(tied, queueDirectory, networkMembersIn(stackAgentOf(cib, service, "drain")?.meta));
 }
