@@ -20,15 +20,15 @@ const agents = {
 /** Takes the place of the module of a task, and of that of the check. */
 const moduleWith = (statement: string) => `import os
 from types import SimpleNamespace
-from pulumi_pacemaker.base.children import Children, Errand
+from pulumi_pacemaker.base.children import Children, BackgroundJob
 def monitor(*_): ${statement}
 start = stop = monitor
 class RunningCheck:
     def __init__(self, check, home, report):
-        self.check, self.sickness, self.is_needed = check, SimpleNamespace(is_aside=False), bool
-        self.errand = Errand(Children(), int(os.environ["AGENT_SECONDS"]), lambda: report(self.errand.result()))
+        self.check, self.guard, self.is_needed = check, SimpleNamespace(is_isolated=False), bool
+        self.job = BackgroundJob(Children(), int(os.environ["AGENT_SECONDS"]), lambda: report(self.job.result()))
     def coroutines(self): return self.pulse(0) or []
-    def pulse(self, now): self.errand.repeat(monitor)
+    def pulse(self, now): self.job.repeat(monitor)
     def withdraw(self): pass
 `;
 

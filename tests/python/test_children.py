@@ -8,7 +8,7 @@ import time
 import pytest
 
 from pulumi_pacemaker.base.alarm import Alarm
-from pulumi_pacemaker.base.children import Children, Errand, Failure, Overdue
+from pulumi_pacemaker.base.children import BackgroundJob, Children, Failure, Overdue
 
 
 @pytest.fixture
@@ -48,19 +48,19 @@ def test_a_child_that_fails_or_hangs_is_a_failure(run, work, kind, text):
         run(Children().start(work, 0.1 if kind is Overdue else 60))
 
 
-def test_an_errand_has_one_child_and_keeps_its_pause_unless_the_result_was_discarded(run):
+def test_a_job_has_one_child_and_keeps_its_pause_unless_the_result_was_discarded(run):
     alarm, (reader, writer) = Alarm(), os.pipe()
-    errand = Errand(Children(), 60, alarm.set)
-    errand.repeat(lambda: os.read(reader, 5), 60)
-    errand.discard()
-    errand.repeat(lambda: "while it runs")
+    job = BackgroundJob(Children(), 60, alarm.set)
+    job.repeat(lambda: os.read(reader, 5), 60)
+    job.discard()
+    job.repeat(lambda: "while it runs")
     os.write(writer, b"first")
     run(alarm.wait())
-    assert errand.result() is None
-    errand.repeat(lambda: "second", 60)
+    assert job.result() is None
+    job.repeat(lambda: "second", 60)
     run(alarm.wait())
-    errand.repeat(lambda: "within the pause", 60)
-    assert (errand.result(), errand.result(), errand.is_running) == ("second", None, False)
+    job.repeat(lambda: "within the pause", 60)
+    assert (job.result(), job.result(), job.is_running) == ("second", None, False)
     os.close(reader)
     os.close(writer)
 

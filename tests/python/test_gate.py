@@ -10,16 +10,16 @@ from pulumi_pacemaker.decision.gate import (
     CUT_OFF,
     SERVED,
     Gate,
+    GateFacts,
+    GateState,
     Membership,
-    Position,
     Rival,
-    Sight,
     announces,
     decide_gate,
     gate_from,
 )
 
-OPEN, ASKING, ADMITTED, CLOSED, HOLDING, TAKEN = Position
+OPEN, ASKING, ADMITTED, CLOSED, HOLDING, TAKEN = GateState
 VALID = [
     Gate(OPEN),
     Gate(ASKING),
@@ -31,16 +31,16 @@ VALID = [
 ]
 TESTING, STANDBYS, HOLDERS = (ASKING, CLOSED), (OPEN, ASKING, ADMITTED, CLOSED), (HOLDING, TAKEN)
 
-ALONE = Sight(membership=Membership.APART, rival=Rival.NONE, has_network=True)
+ALONE = GateFacts(membership=Membership.APART, rival=Rival.NONE, has_network=True)
 HOLDS = ALONE._replace(is_held=True)
 ANSWERED, ANNOUNCED = HOLDS._replace(rival=Rival.ANSWERS), HOLDS._replace(rival=Rival.ANNOUNCES)
 NOT_APART = (Membership.WHOLE, Membership.PARTIAL)
 
 
 class Example(NamedTuple):
-    sight: Sight
-    applies_to: Sequence[Position] = tuple(Position)
-    # The fields of the gate that its position leaves open.
+    facts: GateFacts
+    applies_to: Sequence[GateState] = tuple(GateState)
+    # The fields of the gate that its state leaves open.
     fields: Dict[str, Any] = {}
 
 
@@ -50,25 +50,25 @@ def announced_for(seconds):
 
 EVENTS: Dict[str, List[Example]] = {
     "The node lacks the address, and no event below applies.": [
-        Example(Sight()),
-        Example(Sight(), [TAKEN], {"until": NOW + 1}),
+        Example(GateFacts()),
+        Example(GateFacts(), [TAKEN], {"until": NOW + 1}),
         Example(ALONE._replace(membership=Membership.UNKNOWN)),
         Example(ALONE._replace(has_network=None)),
         Example(ALONE._replace(rival=Rival.UNKNOWN)),
         Example(ALONE, [CLOSED], {"until": NOW + 0.1}),
-        Example(Sight(is_asked=True), [ADMITTED], {"fresh_until": NOW + 0.1}),
+        Example(GateFacts(is_asked=True), [ADMITTED], {"fresh_until": NOW + 0.1}),
     ],
     "The gate starts without a fresh test.": [
-        Example(Sight(is_asked=True)),
-        Example(Sight(is_asked=True), [ADMITTED], {"fresh_until": NOW}),
-        Example(Sight(is_asked=True, rival=Rival.ANNOUNCES), [ADMITTED], {"fresh_until": NOW + 1}),
+        Example(GateFacts(is_asked=True)),
+        Example(GateFacts(is_asked=True), [ADMITTED], {"fresh_until": NOW}),
+        Example(GateFacts(is_asked=True, rival=Rival.ANNOUNCES), [ADMITTED], {"fresh_until": NOW + 1}),
     ],
-    "The address has not started within two minutes.": [Example(Sight(), [ADMITTED], {"until": NOW})],
+    "The address has not started within two minutes.": [Example(GateFacts(), [ADMITTED], {"until": NOW})],
     "The node is not apart, and the start of the gate waits.": [
-        Example(Sight(is_asked=True, membership=one, rival=Rival.ANNOUNCES), TESTING) for one in NOT_APART
+        Example(GateFacts(is_asked=True, membership=one, rival=Rival.ANNOUNCES), TESTING) for one in NOT_APART
     ],
     "The node is not apart, and no start waits.": [
-        Example(Sight(membership=one, rival=Rival.ANNOUNCES), STANDBYS) for one in NOT_APART
+        Example(GateFacts(membership=one, rival=Rival.ANNOUNCES), STANDBYS) for one in NOT_APART
     ],
     "Apart, it does not reach its network.": [Example(ALONE._replace(has_network=False), STANDBYS)],
     "Apart, it finds that another machine serves.": [
@@ -123,29 +123,29 @@ HEADER, ROWS = table_below("Transitions of the gate")
 
 
 def test_the_table_has_each_state_and_each_event():
-    assert HEADER[1:] == [f"`{one.name}`" for one in Position]
+    assert HEADER[1:] == [f"`{one.name}`" for one in GateState]
     assert [event for event, *_ in ROWS] == list(EVENTS)
 
 
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: row[0])
 def test_an_event_leads_to_the_state_in_the_table(row):
     event, *cells = row
-    found: Dict[Position, Any] = {one: set() for one in Position}
-    for sight, applies_to, fields in EVENTS[event]:
-        for before in (one for one in VALID if one.position in applies_to):
-            after = decide_gate(sight, before._replace(**fields), NOW)
-            assert (after.position, after.reason) in [(one.position, one.reason) for one in VALID]
-            found[before.position].add(after.position.name)
-    assert [" or ".join(sorted(found[one])) or "-" for one in Position] == cells
+    found: Dict[GateState, Any] = {one: set() for one in GateState}
+    for facts, applies_to, fields in EVENTS[event]:
+        for before in (one for one in VALID if one.state in applies_to):
+            after = decide_gate(facts, before._replace(**fields), NOW)
+            assert (after.state, after.reason) in [(one.state, one.reason) for one in VALID]
+            found[before.state].add(after.state.name)
+    assert [" or ".join(sorted(found[one])) or "-" for one in GateState] == cells
 
 
 def test_each_state_has_the_attribute_in_the_table():
     rows = table_below("States of the gate")[1]
     listed = {(state.strip("`"), one.strip("`")) for state, _, values in rows for one in values.split(" or ")}
-    assert {(one.position.name, one.attribute() or "none") for one in VALID} == listed
+    assert {(one.state.name, one.attribute() or "none") for one in VALID} == listed
 
 
-@pytest.mark.parametrize("gate", VALID, ids=lambda one: one.position.name)
+@pytest.mark.parametrize("gate", VALID, ids=lambda one: one.state.name)
 def test_a_new_process_keeps_the_attribute(gate):
     assert gate_from(gate.attribute()).attribute() == gate.attribute()
 
@@ -155,26 +155,32 @@ def test_a_new_process_takes_an_unknown_attribute_for_an_open_gate():
 
 
 @pytest.mark.parametrize(
-    "sight, attribute",
+    "facts, attribute",
     [
         (ALONE._replace(has_network=False, rival=Rival.ANNOUNCES), CUT_OFF),
         (ALONE._replace(rival=Rival.ANSWERS), SERVED),
         (ALONE._replace(rival=Rival.FAILS, serves=False), SERVED),
     ],
 )
-def test_why_a_gate_closes(sight, attribute):
-    assert decide_gate(sight, Gate(ASKING), NOW).attribute() == attribute
+def test_why_a_gate_closes(facts, attribute):
+    assert decide_gate(facts, Gate(ASKING), NOW).attribute() == attribute
 
 
 @pytest.mark.parametrize(
     "start, first, then, seconds, before, after",
     [
         pytest.param(ASKING, ALONE._replace(has_network=False), ALONE, 3, CLOSED, ADMITTED, id="listening"),
-        pytest.param(ASKING, ALONE, Sight(is_asked=True), 2, ADMITTED, ASKING, id="a fresh test"),
+        pytest.param(ASKING, ALONE, GateFacts(is_asked=True), 2, ADMITTED, ASKING, id="a fresh test"),
         pytest.param(
-            CLOSED, ALONE._replace(rival=Rival.FAILS), Sight(is_asked=True), 30, ADMITTED, ASKING, id="a fresh failure"
+            CLOSED,
+            ALONE._replace(rival=Rival.FAILS),
+            GateFacts(is_asked=True),
+            30,
+            ADMITTED,
+            ASKING,
+            id="a fresh failure",
         ),
-        pytest.param(ASKING, ALONE, Sight(), 120, ADMITTED, OPEN, id="an admission"),
+        pytest.param(ASKING, ALONE, GateFacts(), 120, ADMITTED, OPEN, id="an admission"),
         pytest.param(TAKEN, *[HOLDS._replace(membership=Membership.WHOLE)] * 2, 10, TAKEN, HOLDING, id="the score"),
         pytest.param(HOLDING, HOLDS, HOLDS, 2, HOLDING, TAKEN, id="serving"),
         pytest.param(HOLDING, ANSWERED, ANSWERED, 2.5, HOLDING, TAKEN, id="silence"),
@@ -183,7 +189,7 @@ def test_why_a_gate_closes(sight, attribute):
 )
 def test_how_long_a_delay_lasts(start, first, then, seconds, before, after):
     gate = decide_gate(then, decide_gate(first, Gate(start), NOW), NOW + seconds - 0.1)
-    assert (gate.position, decide_gate(then, gate, NOW + seconds).position) == (before, after)
+    assert (gate.state, decide_gate(then, gate, NOW + seconds).state) == (before, after)
 
 
 @pytest.mark.parametrize(
@@ -193,12 +199,12 @@ def test_how_long_a_delay_lasts(start, first, then, seconds, before, after):
 )
 def test_a_delay_of_a_later_holder_begins_anew(first, between):
     gate = decide_gate(between, decide_gate(first, Gate(TAKEN), NOW), NOW + 1)
-    assert decide_gate(first, gate, NOW + 60).position is TAKEN
+    assert decide_gate(first, gate, NOW + 60).state is TAKEN
 
 
 def test_the_time_in_which_a_holder_is_not_heard_does_not_count_as_service():
     gate = decide_gate(HOLDS._replace(is_heard=False), Gate(HOLDING), NOW)
-    assert decide_gate(HOLDS, gate, NOW + 2).position is HOLDING
+    assert decide_gate(HOLDS, gate, NOW + 2).state is HOLDING
 
 
 @pytest.mark.parametrize(

@@ -13,10 +13,10 @@ from wire import (
     GATEWAY,
     GATEWAY_MAC,
     GREATER_MAC,
-    ORDERS,
     OWN,
     OWN_MAC,
     SMALLER_MAC,
+    SNAPSHOT,
     Wire,
     announcement,
     arp,
@@ -26,7 +26,7 @@ from wire import (
 from pulumi_pacemaker.base import children
 from pulumi_pacemaker.check import gatekeeper
 from pulumi_pacemaker.decision.facts import Settings
-from pulumi_pacemaker.network import allowance
+from pulumi_pacemaker.network import rate_limit
 from pulumi_pacemaker.network.announcer import Announcer
 
 SETTINGS = Settings("mx", "ip", 2, 1, 2, True, True, True)
@@ -46,18 +46,18 @@ class World:
         self.has_pacemaker = self.serves = self.other_greets = True
         # What the gatekeeper of the other machine sends once a second.
         self.others_frames = []
-        self.orders, self.duplicates = ORDERS, Mock()
+        self.snapshot, self.ipv6_dad = SNAPSHOT, Mock()
         self.kill_hung_daemons = Mock()
         clock = SimpleNamespace(monotonic=lambda: self.now)
         monkeypatch.setenv("OCF_RESKEY_CRM_meta_on_node", "a")
         monkeypatch.setenv("HA_RSCTMP", str(folder))
         monkeypatch.setattr(children, "time", clock)
-        monkeypatch.setattr(allowance, "time", clock)
+        monkeypatch.setattr(rate_limit, "time", clock)
         monkeypatch.setattr(children.Children, "start", at_once)
         for name, value in dict(
             time=clock,
             log=Mock(),
-            duplicates=self.duplicates,
+            ipv6_dad=self.ipv6_dad,
             kill_hung_daemons=self.kill_hung_daemons,
             exchange_with_pacemaker=self.exchange,
             takes_mail=lambda request, _: self.other_greets if request.role == "remote" else self.serves,
@@ -97,12 +97,12 @@ class World:
                 if seconds is None:
                     return
                 until = self.now + seconds
-            if self.has_pacemaker and self.now >= self.orders.at + SETTINGS.interval:
-                self.orders = ORDERS._replace(at=self.now, serves=self.serves, published=self.published)
-            announcer = Announcer(allowance.Allowance())
-            keeper = keeper or gatekeeper.Gatekeeper("check", SETTINGS, self.orders, self.wire.tables(), announcer)
+            if self.has_pacemaker and self.now >= self.snapshot.at + SETTINGS.interval:
+                self.snapshot = SNAPSHOT._replace(at=self.now, serves=self.serves, published=self.published)
+            announcer = Announcer(rate_limit.RateLimit())
+            keeper = keeper or gatekeeper.Gatekeeper("check", SETTINGS, self.snapshot, self.wire.tables(), announcer)
             self.keeper = keeper
-            keeper.follow(self.orders)
+            keeper.follow(self.snapshot)
             keeper.follow_tables(self.wire.tables())
             self.wait(min(max(0, keeper.step() - self.now), TICK_SECONDS) + 1e-6)
 
@@ -143,7 +143,7 @@ def test_a_holder_announces_once_a_second_and_leaves_pacemaker_alone(world):
 def test_a_node_takes_over_from_a_dead_holder_and_has_a_score_until_the_cluster_is_whole(world):
     yield 1
     assert (yield from start_gate(world)) == ""
-    assert world.duplicates.suspend_detection.called
+    assert world.ipv6_dad.suspend_detection.called
     world.wire.hold(ADDRESS)
     yield 60
     assert world.published == "taken"
@@ -273,7 +273,7 @@ def test_a_holder_looks_for_hung_daemons_only_while_it_does_not_serve(world):
 def test_a_new_gatekeeper_does_not_announce_a_postfix_that_has_failed(world):
     world.wire.hold(ADDRESS)
     world.serves = False
-    world.orders = ORDERS._replace(at=world.now, serves=False)
+    world.snapshot = SNAPSHOT._replace(at=world.now, serves=False)
     yield 1.9
     assert world.announcements() == 0
 
@@ -323,11 +323,11 @@ def test_the_last_node_keeps_the_address_although_a_proxy_replies_to_its_announc
 def test_a_move_in_a_whole_cluster_suspends_the_duplicate_address_detection_only_on_the_next_holder(world):
     yield 1
     world.keeper.expect_address()
-    assert world.duplicates.suspend_detection.call_count == 1
+    assert world.ipv6_dad.suspend_detection.call_count == 1
     world.wire.hold(ADDRESS)
     yield 1
     world.keeper.expect_address()
-    assert world.duplicates.suspend_detection.call_count == 1
+    assert world.ipv6_dad.suspend_detection.call_count == 1
 
 
 NEIGHBOURS = [f"198.51.100.{host}" for host in range(101, 109)]

@@ -4,7 +4,14 @@ import pytest
 from scene import HANG, Scene
 
 from pulumi_pacemaker.decision.grades import Grade
-from pulumi_pacemaker.decision.hops import Admission, Answer, callers, is_called, refused_routes, witnesses
+from pulumi_pacemaker.decision.hops import (
+    Admission,
+    Answer,
+    is_trial_requested,
+    nodes_served_instead,
+    refused_routes,
+    requesters,
+)
 from pulumi_pacemaker.decision.situation import situation_of
 
 both_modes = pytest.mark.parametrize("is_hot", [False, True], ids=["cold", "hot"])
@@ -28,12 +35,12 @@ def scene_with(is_hot, own, other, holder="a"):
 
 
 def settle(hops, admissions):
-    """Lets each node try for as long as it is called. Returns the nodes in the order of their trials."""
+    """Lets each node try for as long as that is requested. Returns the nodes in the order of their trials."""
     order = []
     for node in "abab":
         others = {name: one for name, one in hops.items() if name != node}
-        if is_called(node, hops[node], others):
-            after = callers(node, "relayhost", admissions[node], others)
+        if is_trial_requested(node, hops[node], others):
+            after = requesters(node, "relayhost", admissions[node], others)
             hops[node] = {"relayhost": Answer(admissions[node], after=after)}
             order.append(node)
     return "".join(order)
@@ -41,17 +48,17 @@ def settle(hops, admissions):
 
 def test_a_refusal_is_proven_by_a_later_trial_of_each_node():
     hops = {"a": refused(), "b": served()}
-    assert witnesses("a", hops["a"], {"b": hops["b"]}) == []
+    assert nodes_served_instead("a", hops["a"], {"b": hops["b"]}) == []
     assert settle(hops, {"a": Admission.NONE, "b": Admission.FULL}) == "ba"
-    assert witnesses("a", hops["a"], {"b": hops["b"]}) == ["b"]
-    assert witnesses("b", hops["b"], {"a": hops["a"]}) == []
+    assert nodes_served_instead("a", hops["a"], {"b": hops["b"]}) == ["b"]
+    assert nodes_served_instead("b", hops["b"], {"a": hops["a"]}) == []
 
 
 @pytest.mark.parametrize("admission, order", [(Admission.NONE, "b"), (Admission.FULL, "ba")], ids=["lasts", "ends"])
 def test_an_outage_that_one_node_has_noticed_first_proves_nothing(admission, order):
     hops = {"a": refused(), "b": served()}
     assert settle(hops, dict.fromkeys("ab", admission)) == order
-    assert witnesses("a", hops["a"], {"b": hops["b"]}) == []
+    assert nodes_served_instead("a", hops["a"], {"b": hops["b"]}) == []
 
 
 @both_modes

@@ -10,9 +10,9 @@ import pytest
 from pulumi_pacemaker.decision.grades import Grade
 from pulumi_pacemaker.decision.reach import grade_network
 from pulumi_pacemaker.network import attachment, kernel, sensor
-from pulumi_pacemaker.network.allowance import Allowance
 from pulumi_pacemaker.network.attachment import Attachment
 from pulumi_pacemaker.network.kernel import Route
+from pulumi_pacemaker.network.rate_limit import RateLimit
 
 ADDRESS, GATEWAY, OWN, PEER, CLIENT = (f"198.51.100.{host}" for host in (25, 1, 11, 12, 99))
 SUBNET = Route("198.51.100.0/24", "eth1", "", OWN)
@@ -37,8 +37,8 @@ class SensorTest(unittest.TestCase):
         patch("pulumi_pacemaker.network.frames.Port.answers", lambda _: self.asked & self.alive).start()
         patch("pulumi_pacemaker.network.kernel.neighbours", lambda _: []).start()
         self.now = 0.0
-        patch("pulumi_pacemaker.network.allowance.time", SimpleNamespace(monotonic=lambda: self.now)).start()
-        self.sensor = sensor.Sensor(kernel.Tables({}, []), Allowance(), 3, 10)
+        patch("pulumi_pacemaker.network.rate_limit.time", SimpleNamespace(monotonic=lambda: self.now)).start()
+        self.sensor = sensor.Sensor(kernel.Tables({}, []), RateLimit(), 3, 10)
 
     def fault(self, routes: List[Any], peer: Any, rounds: int = 12, nic: str = "", **link: Any) -> Any:
         eth1 = kernel.Link("eth1", 2, ["UP"], b"123456", {OWN: 24})._replace(**link)
@@ -92,20 +92,20 @@ class SensorTest(unittest.TestCase):
         self.assertEqual(self.fault([SUBNET], FLAT_PEER, 1), "silent")
         self.assertEqual(self.fault([SUBNET], FLAT_PEER._replace(fault="silent", witnesses=[CLIENT])), "")
 
-    def test_many_silent_hosts_take_turns_within_the_allowance(self):
+    def test_many_silent_hosts_take_turns_within_the_rate_limit(self):
         witnesses = [f"198.51.100.{host}" for host in range(101, 113)]
         self.alive, rounds = {witnesses[-1]}, []
         for _ in range(20):
-            spent = list(self.sensor.allowance.times)
+            spent = list(self.sensor.rate_limit.times)
             fault = self.fault([SUBNET, DEFAULT], ROUTED_PEER._replace(witnesses=witnesses), 1)
-            rounds.append(len(self.asked) * (spent != list(self.sensor.allowance.times)))
+            rounds.append(len(self.asked) * (spent != list(self.sensor.rate_limit.times)))
         self.assertLessEqual(max(sum(rounds[first : first + 4]) for first in range(20)), 9)
-        self.assertEqual((fault, self.sensor.hearings["eth1"].silence), ("", 0))
+        self.assertEqual((fault, self.sensor.probes["eth1"].silence), ("", 0))
 
     def test_a_round_is_counted_although_the_next_one_has_no_room(self):
         self.alive.clear()
         self.assertEqual(self.fault([SUBNET, DEFAULT], ROUTED_PEER, 3), "")
-        self.sensor.allowance.reserved = 9
+        self.sensor.rate_limit.reserved = 9
         self.assertEqual(self.fault([SUBNET, DEFAULT], ROUTED_PEER, 1), "silent")
 
     def test_silence_proves_nothing_without_a_host_to_ask(self) -> None:

@@ -7,7 +7,7 @@ import pytest
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.check.probe import probe
-from pulumi_pacemaker.intake.visit import Request
+from pulumi_pacemaker.intake.request import Request
 
 BYE = b"221 Bye\r\n"
 

@@ -1,4 +1,4 @@
-"""When a pause ends a session, for each sequence of looks at it."""
+"""When a pause ends a session, for each sequence of its states."""
 
 from typing import List
 
@@ -28,58 +28,62 @@ def test_only_the_connections_of_clients_at_the_addresses_are_listed(monkeypatch
     ]
 
 
-def look(silent=0.0, transaction="", waits=True, received=100, segments=5, unacknowledged=0):
+def sample(silent=0.0, transaction="", waits=True, received=100, segments=5, unacknowledged=0):
     ends = ("192.0.2.25", 25), ("192.0.2.1", 40000)
     connection = sockets.Connection(*ends, "smtpd", 1, 9, 0, unacknowledged, received, segments, silent, silent, 0)
     return Session(connection, waits, transaction)
 
 
-def steps(looks: List[Session], may_interrupt: bool = True) -> str:
+def steps(samples: List[Session], may_interrupt: bool = True) -> str:
     progress, taken = Progress(), [Step.PASS]
-    for one in looks:
+    for one in samples:
         taken.append(progress.next_step(one, taken[-1] is Step.HOLD, may_interrupt))
     return " ".join(one.name.lower() for one in taken[1:])
 
 
-FIRST = look(transaction="a", waits=False)
-SECOND = look(transaction="b", waits=False)
+FIRST = sample(transaction="a", waits=False)
+SECOND = sample(transaction="b", waits=False)
 
 
 @pytest.mark.parametrize(
-    "looks, expected",
+    "samples, expected",
     [
-        pytest.param([look(7), look(7)], "hold reset", id="an idle session"),
-        pytest.param([look(5), look(5)], "pass pass", id="a slow client before its first message"),
-        pytest.param([look(0.5, segments=40)] * 2, "hold reset", id="a pool between two messages"),
-        pytest.param([look(7), look(0, received=120)], "hold pass", id="a command just before the hold"),
-        pytest.param([look(60, transaction="a")] * 2, "pass pass", id="a silent client in a transaction"),
-        pytest.param([look(60, waits=False)] * 2, "pass pass", id="a slow lookup for the first recipient"),
-        pytest.param([look(60, unacknowledged=30)] * 2, "pass pass", id="a reply that has not arrived"),
-        pytest.param([FIRST, FIRST, look(0.5)], "pass pass pass", id="one message, and then time for QUIT"),
-        pytest.param([FIRST, look(1.5), look(1.5)], "pass hold reset", id="one message, and then silence"),
+        pytest.param([sample(7), sample(7)], "hold reset", id="an idle session"),
+        pytest.param([sample(5), sample(5)], "pass pass", id="a slow client before its first message"),
+        pytest.param([sample(0.5, segments=40)] * 2, "hold reset", id="a pool between two messages"),
+        pytest.param([sample(7), sample(0, received=120)], "hold pass", id="a command just before the hold"),
+        pytest.param([sample(60, transaction="a")] * 2, "pass pass", id="a silent client in a transaction"),
+        pytest.param([sample(60, waits=False)] * 2, "pass pass", id="a slow lookup for the first recipient"),
+        pytest.param([sample(60, unacknowledged=30)] * 2, "pass pass", id="a reply that has not arrived"),
+        pytest.param([FIRST, FIRST, sample(0.5)], "pass pass pass", id="one message, and then time for QUIT"),
+        pytest.param([FIRST, sample(1.5), sample(1.5)], "pass hold reset", id="one message, and then silence"),
         pytest.param(
-            [FIRST, SECOND, SECOND, look(0.2, unacknowledged=30), look(0.2), look(0.2)],
+            [FIRST, SECOND, SECOND, sample(0.2, unacknowledged=30), sample(0.2), sample(0.2)],
             "pass hold hold hold hold reset",
             id="a busy pool gets the reply to its message first",
         ),
-        pytest.param([FIRST, SECOND, look(0.2), look(0.2)], "pass hold hold reset", id="a quick end of the message"),
         pytest.param(
-            [FIRST, SECOND, SECOND, look(transaction="b")], "pass hold hold pass", id="a hold before the message's end"
+            [FIRST, SECOND, sample(0.2), sample(0.2)], "pass hold hold reset", id="a quick end of the message"
         ),
         pytest.param(
-            [FIRST, SECOND, look(received=106), look(1, received=106), look(1, received=106)],
+            [FIRST, SECOND, SECOND, sample(transaction="b")],
+            "pass hold hold pass",
+            id="a hold before the message's end",
+        ),
+        pytest.param(
+            [FIRST, SECOND, sample(received=106), sample(1, received=106), sample(1, received=106)],
             "pass hold pass pass pass",
             id="a hold that may have come after RSET, whose client has yet to repeat MAIL",
         ),
         pytest.param(
-            [FIRST, *[SECOND, look(transaction="b")] * 3],
+            [FIRST, *[SECOND, sample(transaction="b")] * 3],
             "pass hold pass hold pass pass pass",
             id="a long message is held twice at most",
         ),
     ],
 )
-def test_steps(looks, expected):
-    assert steps(looks) == expected
+def test_steps(samples, expected):
+    assert steps(samples) == expected
 
 
 def test_no_busy_session_is_held_during_the_head_start():

@@ -38,7 +38,7 @@ def test_every_node_takes_the_new_node_for_the_active_one(monkeypatch, suite, va
     seen = [facts_on(status, node) for node in ("node-01", "node-02", "node-03")]
     assert [facts.holder for facts, _ in seen] == ["node-02"] * 3
     # A node announces the addresses that are placed on it.
-    assert [brief.placed for _, brief in seen] == [[], ["192.0.2.25"], []]
+    assert [address_status.placed for _, address_status in seen] == [[], ["192.0.2.25"], []]
     assert status.running == ({"node-02", "node-03"} if status.is_cloned else {"node-02"})
 
 

@@ -109,19 +109,19 @@ def test_nodes_with_a_gate_that_cannot_notice_a_silent_port():
     assert gates.check(segment.Setup((1, 2), has_witness=False), KINDS, 2, 1) > 1
 
 
-def with_sight(rule, **fields):
-    return lambda sight, *rest: rule(sight._replace(**fields), *rest)
+def with_facts(rule, **fields):
+    return lambda facts, *rest: rule(facts._replace(**fields), *rest)
 
 
 @pytest.mark.parametrize(
     "owner, name, value, kinds, promise",
     [
-        pytest.param(gate, "decide_gate", with_sight(gate.decide_gate, has_network=True), ["cable"], 1, id="no test"),
+        pytest.param(gate, "decide_gate", with_facts(gate.decide_gate, has_network=True), ["cable"], 1, id="no test"),
         pytest.param(gate, "QUIET_SECONDS", 0, ["cable"], 2, id="a returning holder announces at once"),
         pytest.param(gate.Gate, "attribute", lambda one: one.reason, ["cable"], 2, id="a later holder has no score"),
-        pytest.param(gate, "decide_gate", with_sight(gate.decide_gate, was_paused=False), ["pause"], 2, id="no pause"),
+        pytest.param(gate, "decide_gate", with_facts(gate.decide_gate, was_paused=False), ["pause"], 2, id="no pause"),
         pytest.param(
-            gate, "announces", with_sight(gate.announces, serves=True), ["hang"], 3, id="any holder announces"
+            gate, "announces", with_facts(gate.announces, serves=True), ["hang"], 3, id="any holder announces"
         ),
         pytest.param(gate, "FRESH_FAILURE_SECONDS", 2, ["hang"], 3, id="each start tests a failed holder again"),
         pytest.param(gate, "patience_of", lambda *_: math.inf, ["port"], 4, id="no holder gives way"),

@@ -1,4 +1,4 @@
-"""When the daemon looks for the tasks "noreset" and "grace"."""
+"""When the daemon runs the tasks "noreset" and "grace"."""
 
 import socket
 
@@ -13,7 +13,7 @@ def test_two_looks_follow_each_change_and_one_a_long_pause(tmp_path, source):
     header, triggers = tmp_path / "header", Triggers()
     header.write_bytes(b"0000")
     triggers.firewall, kernel = socket.socketpair(type=socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
-    mark, looks = changes.sample([str(header)]), []
+    mark, runs = changes.sample([str(header)]), []
     for now in range(0, 200, 5):
         if now == 30 and source == "the CIB":
             header.write_bytes(b"0001")
@@ -21,8 +21,8 @@ def test_two_looks_follow_each_change_and_one_a_long_pause(tmp_path, source):
             kernel.send(b"a new table")
         if triggers.is_due(mark, now):
             mark = changes.sample(mark)
-            looks.append(now)
-    assert looks == [0, 5, 30, 35, 155]
+            runs.append(now)
+    assert runs == [0, 5, 30, 35, 155]
 
 
 def test_each_monitor_looks_where_no_change_of_the_cib_can_be_noticed():

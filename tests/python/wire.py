@@ -3,8 +3,8 @@
 import socket
 from typing import List
 
-from pulumi_pacemaker.check.gatekeeper import Orders
-from pulumi_pacemaker.intake.visit import Request
+from pulumi_pacemaker.check.gatekeeper import Snapshot
+from pulumi_pacemaker.intake.request import Request
 from pulumi_pacemaker.network import frames, kernel
 from pulumi_pacemaker.network.attachment import Scope
 from pulumi_pacemaker.network.kernel import Link, Route, Tables
@@ -12,7 +12,7 @@ from pulumi_pacemaker.network.kernel import Link, Route, Tables
 ADDRESS, SECOND, GATEWAY, OWN, PEER, CLIENT = (f"198.51.100.{host}" for host in (25, 26, 1, 11, 12, 99))
 SMALLER_MAC, OWN_MAC, GREATER_MAC, GATEWAY_MAC = (bytes([2, 0, 0, 0, 0, last]) for last in (1, 2, 3, 4))
 LINK = Link("eth1", 2, ["UP"], OWN_MAC, {OWN: 24, "2001:db8::11": 64})
-ORDERS = Orders(
+SNAPSHOT = Snapshot(
     at=0,
     serves=True,
     published="",

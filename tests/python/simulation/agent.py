@@ -137,7 +137,7 @@ def without_counters(memory, facts):
 
 
 def after_step(setup, entries, holder, number, agent, is_attempt):
-    """The decision after an attempt of the monitor, or after a look of the watcher."""
+    """The decision after an attempt of the monitor, or after a round of the watcher."""
     sensed, entry = agent.sensed, entries[number]
     if not is_attempt or not setup.tests_network:
         others = [one.sensed for index, one in enumerate(entries) if index != number and one.sensed]

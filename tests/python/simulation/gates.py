@@ -10,7 +10,7 @@
 
 from typing import Any, Dict, List, NamedTuple, Optional, Set, Tuple
 
-from pulumi_pacemaker.decision.gate import Position
+from pulumi_pacemaker.decision.gate import GateState
 from simulation.exploration import Broken
 from simulation.partitions import events, reactions
 from simulation.segment import HELD, PASSED, Node, after_second, partitions_of
@@ -27,7 +27,7 @@ class State(NamedTuple):
 def describe(state):
     def words(node):
         gate = node.gate
-        return " ".join(filter(None, [*sorted(node.faults), node.stage, gate.position.name, node.published]))
+        return " ".join(filter(None, [*sorted(node.faults), node.stage, gate.state.name, node.published]))
 
     return " | ".join(f"{words(one) + '*' * (number == state.owner):40}" for number, one in enumerate(state.nodes))
 
@@ -42,7 +42,7 @@ def can_own(nodes, number):
     return not (
         own.published != own.gate.attribute()
         or "dead" in own.faults
-        or any(nodes[one].stage == PASSED and nodes[one].gate.position is not Position.CLOSED for one in others)
+        or any(nodes[one].stage == PASSED and nodes[one].gate.state is not GateState.CLOSED for one in others)
         or any("dead" in nodes[one].faults and nodes[one].serves() for one in others)
         or any(one in members for one in others for members in joined)
     )
@@ -102,7 +102,7 @@ class Exploration:
         if not serving and any(one.serves() and "dead" not in one.faults for one in nodes):
             self.fail(3, "no holder serves, although a node would", state)
         stoppable = [one for one in holders if "dead" not in one.faults]
-        if any(one is not other for one in serving for other in stoppable if one.gate.position is not Position.CLOSED):
+        if any(one is not other for one in serving for other in stoppable if one.gate.state is not GateState.CLOSED):
             self.fail(4, "two holders that hear each other both stay", state)
         if [len(one) for one in partitions_of(nodes)] == [len(nodes)] and any(one.published for one in nodes):
             self.fail(5, "an attribute is left in a whole cluster", state)

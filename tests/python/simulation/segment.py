@@ -6,8 +6,8 @@ The time is always 0: a second passes by moving each moment of a gate towards th
 from typing import FrozenSet, NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.decision import gate as rules
-from pulumi_pacemaker.decision.gate import SERVED, Gate, Membership, Position, Rival, Sight
-from pulumi_pacemaker.network.lookout import WITHHELD_ANNOUNCEMENTS
+from pulumi_pacemaker.decision.gate import SERVED, Gate, GateFacts, GateState, Membership, Rival
+from pulumi_pacemaker.network.listener import WITHHELD_ANNOUNCEMENTS
 
 # How far Pacemaker has come on a node: the start of the gate waits, it has ended, and the address is up.
 IDLE, WAITING, PASSED, HELD = "idle", "waiting", "passed", "held"
@@ -49,7 +49,7 @@ class Node(NamedTuple):
 
     def listens(self):
         """The socket of a paused process keeps the frames."""
-        return self.gate.position is not Position.OPEN and "port" not in self.faults
+        return self.gate.state is not GateState.OPEN and "port" not in self.faults
 
 
 def replaced(nodes, number, **fields):
@@ -77,7 +77,7 @@ def rival_of(nodes, number):
     node = nodes[number]
     if node.announcer is not None:
         return Rival.ANNOUNCES
-    if node.gate.position in (Position.OPEN, Position.ADMITTED):
+    if node.gate.state in (GateState.OPEN, GateState.ADMITTED):
         return Rival.UNKNOWN
     if "port" in node.faults or not any(one.is_heard_holder() for other, one in enumerate(nodes) if other != number):
         return Rival.NONE
@@ -94,7 +94,7 @@ def announced(setup, nodes, sender):
 
 def aged(gate):
     moments = {name: getattr(gate, name) for name in LONGEST_PAST_SECONDS if getattr(gate, name) is not None}
-    if gate.position is Position.ADMITTED:
+    if gate.state is GateState.ADMITTED:
         moments = {name: min(one, ADMISSION_SECONDS) for name, one in moments.items()}
     return gate._replace(**{name: max(one - 1, -LONGEST_PAST_SECONDS[name]) for name, one in moments.items()})
 
@@ -105,7 +105,7 @@ def after_round(setup, nodes, number, partitions):
         return replaced(nodes, number, gate=aged(node.gate))
     if "dead" in node.faults and node.stage != HELD:
         return (*nodes[:number], Node(node.faults, node.stage), *nodes[number + 1 :])
-    sight = Sight(
+    facts = GateFacts(
         is_held=node.stage == HELD,
         is_asked=node.stage == WAITING,
         membership=membership_of(nodes, number, partitions),
@@ -116,15 +116,15 @@ def after_round(setup, nodes, number, partitions):
         serves="hang" not in node.faults,
         was_paused=node.was_paused,
     )
-    gate = rules.decide_gate(sight, node.gate, 0)
-    is_answered = sight.is_asked and gate.position is not Position.ASKING and node.published == gate.attribute()
+    gate = rules.decide_gate(facts, node.gate, 0)
+    is_answered = facts.is_asked and gate.state is not GateState.ASKING and node.published == gate.attribute()
     # The first test of a gate takes a fraction of a second.
-    is_withheld = sight.rival in (Rival.ANSWERS, Rival.FAILS) and node.gate.position is not Position.ASKING
+    is_withheld = facts.rival in (Rival.ANSWERS, Rival.FAILS) and node.gate.state is not GateState.ASKING
     withheld = min(node.withheld + 1, WITHHELD_ANNOUNCEMENTS - 1) if is_withheld else 0
     stage = PASSED if is_answered else node.stage
     new = Node(node.faults, stage, node.published, aged(gate), withheld=withheld)
     nodes = (*nodes[:number], new, *nodes[number + 1 :])
-    is_announcing = gate.position is node.gate.position and rules.announces(sight, gate, 0)
+    is_announcing = gate.state is node.gate.state and rules.announces(facts, gate, 0)
     return announced(setup, nodes, number) if is_announcing else nodes
 
 

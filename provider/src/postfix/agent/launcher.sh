@@ -53,7 +53,7 @@ store_settings() {
 send_pulse() { [ -p "$pulse" ] && echo "$1" 1<>"$pulse"; }
 
 # Pacemaker does not wait for the start. Without dependencies, a shutdown leaves the daemon to the stop of the check.
-# A daemon that has come up removes the files "starting" and "failed". check/sickness.py creates the file "aside".
+# A daemon that has come up removes the files "starting" and "failed". check/hung_node.py creates the file "aside".
 start_daemon() {
   # systemd 252 does not read a semicolon in a transient unit back as it was given.
   resume="[ ! -e $DAEMON_HOME/aside ] || systemctl kill --signal CONT corosync.service"

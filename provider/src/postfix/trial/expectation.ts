@@ -1,6 +1,6 @@
 /** Decides which of the servers that Postfix depends on can be expected to answer on a node. */
 
-/** What the trial expects of the servers on one node. verdict.py reads it. */
+/** What the trial expects of the servers on one node. trial/servers.py reads it. */
 export interface ServerExpectation {
   /** Which servers are reported if they are down. "remote" leaves out those on the node itself. */
   readonly servers: "all" | "remote" | "none";

@@ -1,4 +1,4 @@
-"""Runs a step in a child process, which may give up its rights, or block in the kernel where no signal ends it."""
+"""Calls a function in a child process, which may give up its rights, or block in the kernel where no signal ends it."""
 
 import contextlib
 import json
@@ -9,12 +9,12 @@ import signal
 import time
 from typing import Any, Callable
 
-# The results of a step that has not ended in time, and of one that has raised an exception.
+# The results of a call that has not ended in time, and of one that has raised an exception.
 HUNG = "hung"
 UNTESTED = "untested"
 
 
-class Step:
+class ChildCall:
     def __init__(self, work: Callable[[], object], seconds: float) -> None:
         self.deadline = time.monotonic() + seconds
         self.reader, writer = os.pipe()

@@ -103,7 +103,7 @@ class Children:
             del self.notes[name]
 
 
-class Errand:
+class BackgroundJob:
     """Work that is repeated in the background. At most one child runs at a time."""
 
     def __init__(self, children: Children, seconds: float, on_end: Callable[[], object] = object) -> None:

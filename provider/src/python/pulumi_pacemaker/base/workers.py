@@ -29,7 +29,7 @@ class Connection(NamedTuple):
     has_unread_data: bool
 
 
-class Sight(NamedTuple):
+class ServerState(NamedTuple):
     connections: List[Connection]
     # Whether further connections wait to be accepted.
     has_backlog: bool
@@ -53,7 +53,7 @@ class Line(NamedTuple):
 def sessions_at(place: Place, greets: bool) -> List[Connection]:
     """The sessions for which the server may be at work. `greets` says that it speaks first in its protocol."""
     try:
-        connections, has_backlog = look_at_path(place) if isinstance(place, str) else look_at_port(*place)
+        connections, has_backlog = state_of_path(place) if isinstance(place, str) else state_of_port(*place)
     except (OSError, subprocess.SubprocessError):
         return []
     # A server may accept each connection at once, and read it only when it has a worker for it.
@@ -67,7 +67,7 @@ def sessions_at(place: Place, greets: bool) -> List[Connection]:
     ]
 
 
-def look_at_port(hosts: List[str], port: int) -> Sight:
+def state_of_port(hosts: List[str], port: int) -> ServerState:
     lines = tcp_sockets(port)
     clients = {one.local: one for one in lines if one.peer[0] in hosts and one.peer[1] == str(port)}
     served = [one for one in lines if one.local[1] == str(port)]
@@ -89,7 +89,7 @@ def look_at_port(hosts: List[str], port: int) -> Sight:
         connections += [Connection([], owners_in(one.text), one.has("data_segs_in"), False) for one in outward]
     is_here = any(one.local[0] in hosts for one in served if one.state != "LISTEN")
     listening = [one for one in served if one.state == "LISTEN" and one.local[0] in (*hosts, *WILDCARDS)]
-    return Sight(connections, is_here and any(one.waiting for one in listening))
+    return ServerState(connections, is_here and any(one.waiting for one in listening))
 
 
 def tcp_sockets(port: int) -> List[Line]:
@@ -103,7 +103,7 @@ def tcp_sockets(port: int) -> List[Line]:
     return [Line(one[1], int(one[2]), split(one[3]), split(one[4]), one[0]) for one in found]
 
 
-def look_at_path(path: str) -> Sight:
+def state_of_path(path: str) -> ServerState:
     """ss prints the path as the server has given it, which may be relative or in a chroot. So the inode decides."""
     name, inode = os.path.basename(os.path.realpath(path)), os.stat(path).st_ino % 2**32
     pattern = r"(?m)^u_str +(\S+) +(\d+) +\d+ +(.*?) (\d+) +(\S+) (\d+).*"
@@ -117,4 +117,4 @@ def look_at_path(path: str) -> Sight:
         for one in served
         if one.local[1] in by_inode and one.peer[1] in by_inode
     ]
-    return Sight(connections, any(one.state == "LISTEN" and one.waiting for one in served))
+    return ServerState(connections, any(one.state == "LISTEN" and one.waiting for one in served))

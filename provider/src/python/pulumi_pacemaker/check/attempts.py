@@ -15,7 +15,7 @@ from pulumi_pacemaker.decision.evidence import Evidence, State
 from pulumi_pacemaker.decision.facts import Attempt, Fault, Role
 from pulumi_pacemaker.intake.parts import PARTS_WITH_WORKERS
 from pulumi_pacemaker.intake.ports import is_open
-from pulumi_pacemaker.intake.visit import Request
+from pulumi_pacemaker.intake.request import Request
 from pulumi_pacemaker.pacemaker import companions
 from pulumi_pacemaker.pacemaker.ocf import option, state_folder
 
@@ -39,7 +39,7 @@ class Attempts:
 
     def master(self) -> int:
         """The pid that Postfix's master had after the last attempt, or 0."""
-        return int(self.notes.facts.get("master", 0))
+        return int(self.notes.values.get("master", 0))
 
     def unit(self) -> str:
         return self.stepper.status.unit_of(self.settings.service)
@@ -50,12 +50,12 @@ class Attempts:
         others = companions.find(status.cib, service)
         is_running = node in status.running
         unready = {one for one in others if is_running and not companions.is_ready(status, one, node)}
-        self.notes.facts["is complete"] = not unready
+        self.notes.values["is complete"] = not unready
         # A start has its own timeout, so the limit of the wait does not apply to it.
         awaited = self.notes.wait_for(unready) | {one for one in unready if companions.is_starting(status, one, node)}
-        if awaited and awaited != self.notes.facts.get("unready"):
+        if awaited and awaited != self.notes.values.get("unready"):
             log(syslog.LOG_INFO, f"the check of {service} waits for {', '.join(sorted(awaited))}")
-        self.notes.facts["unready"] = awaited
+        self.notes.values["unready"] = awaited
         if is_running:
             return Role.NONE if awaited else Role.RUNNING
         if not self.settings.tests_intake or status.is_cloned or not status.running:
@@ -76,16 +76,16 @@ class Attempts:
         return list(map(int, re.findall(r"\d+", declared))) if self.runs_whole_group(role) else []
 
     def runs_whole_group(self, role: Role) -> bool:
-        return role is Role.RUNNING and bool(self.notes.facts["is complete"])
+        return role is Role.RUNNING and bool(self.notes.values["is complete"])
 
     def make(self, role: Role, evidence: Evidence, due: float, occasion: Occasion) -> Attempt:
         began, request, declared = time.monotonic(), self.request(role), self.declared_ports(role)
         # An update may declare a port before Postfix gets it, so only a port that has been open can fail.
-        known = self.notes.facts.get("ports", [])
+        known = self.notes.values.get("ports", [])
         wanted = dict.fromkeys([request.port, *declared] if role is Role.RUNNING else [])
         opened = [one for one in wanted if one in known or is_open(request.address, one)]
         if self.runs_whole_group(role):
-            self.notes.facts["ports"] = opened
+            self.notes.values["ports"] = opened
         # A node that fails deletes the passes of the others, so the pass to which the address moves is thorough.
         is_routine = evidence.state is State.PASSED and not occasion.is_suspected
         pause = IDLE_THOROUGH_SECONDS if occasion.is_idle else THOROUGH_SECONDS
@@ -93,8 +93,8 @@ class Attempts:
         is_retry = evidence.fault is not None or evidence.misses > 0
         request = request._replace(ports=opened, is_thorough=is_thorough, is_retry=is_retry, is_quiet=not is_retry)
         request = request._replace(is_repeated=not is_retry and self.settings.failures > 1)
-        problem, doubts = probe(request, self.unit(), self.notes.visits(), self.stepper.cache, due)
-        self.notes.facts["master"] = master_pid(self.unit(), self.stepper.cache)
+        problem, doubts = probe(request, self.unit(), self.notes.session_times(), self.stepper.cache, due)
+        self.notes.values["master"] = master_pid(self.unit(), self.stepper.cache)
         doubts += [f"nothing listens on port {one}" for one in declared if one not in opened]
         if problem:
             log(syslog.LOG_WARNING, f"the check of {self.settings.service} failed: {problem.text}")

@@ -20,7 +20,7 @@ from pulumi_pacemaker.intake.load import BUSY
 from pulumi_pacemaker.intake.parts import Defect, Inspection
 from pulumi_pacemaker.intake.pings import UNGREETED
 from pulumi_pacemaker.intake.plan import Plan
-from pulumi_pacemaker.intake.visit import Request
+from pulumi_pacemaker.intake.request import Request
 from pulumi_pacemaker.postfix.configuration import postconf
 from pulumi_pacemaker.postfix.needs import named_files
 

@@ -8,27 +8,38 @@ import contextlib
 import math
 import syslog
 import time
-from typing import NamedTuple, Optional
+from typing import List, NamedTuple, Optional
 
 from pulumi_pacemaker.base.alarm import Alarm
-from pulumi_pacemaker.base.children import Children, Errand
+from pulumi_pacemaker.base.children import BackgroundJob, Children
 from pulumi_pacemaker.base.log import log
-from pulumi_pacemaker.check import duplicates
-from pulumi_pacemaker.check.errands import exchange_with_pacemaker, takes_mail
-from pulumi_pacemaker.check.sights import Pace, Sights
+from pulumi_pacemaker.check import ipv6_dad
+from pulumi_pacemaker.check.gate_sensor import GateSensor, ProbeRate
+from pulumi_pacemaker.check.probe import takes_mail
 from pulumi_pacemaker.decision.facts import Settings
-from pulumi_pacemaker.decision.gate import Gate, Membership, Position, Rival, Sight, announces, decide_gate, gate_from
-from pulumi_pacemaker.intake.visit import Request
-from pulumi_pacemaker.network.allowance import MOST_FRAMES
+from pulumi_pacemaker.decision.gate import (
+    SERVED,
+    Gate,
+    GateFacts,
+    GateState,
+    Membership,
+    Rival,
+    announces,
+    decide_gate,
+    gate_from,
+)
+from pulumi_pacemaker.intake.request import Request
 from pulumi_pacemaker.network.announcer import Announcer
 from pulumi_pacemaker.network.attachment import Scope
 from pulumi_pacemaker.network.kernel import Tables
+from pulumi_pacemaker.network.rate_limit import MOST_FRAMES
+from pulumi_pacemaker.pacemaker import cluster
 from pulumi_pacemaker.pacemaker.daemons import kill_hung_daemons
 from pulumi_pacemaker.pacemaker.ocf import option, state_folder
 
 # Clients wait for the first test. A closed gate is in less of a hurry, and so outlasts a few lost frames.
-PACES = {Position.ASKING: Pace(0.1, 3), Position.CLOSED: Pace(0.25, 5)}
-USUAL_PACE = Pace(1, 2, hosts=4)
+RATES = {GateState.ASKING: ProbeRate(0.1, 3), GateState.CLOSED: ProbeRate(0.25, 5)}
+USUAL_RATE = ProbeRate(1, 2, hosts=4)
 # A round needs room for this many frames.
 ROUND_FRAMES = 2
 # A machine on the link answers within this time.
@@ -42,13 +53,15 @@ CALM_SECONDS = 5
 MARGIN_SECONDS = 1
 # If no node has served for this long, a hung Pacemaker may be the cause.
 OUTAGE_SECONDS = 4
+# The pause between two reads of the CIB while it lacks the attribute.
+POLL_SECONDS = 0.02
 
 
 def attribute_of(check: str) -> str:
     return f"{check}_gate"
 
 
-class Orders(NamedTuple):
+class Snapshot(NamedTuple):
     """What the rest of the check knows. The gatekeeper goes on with the last of these when Pacemaker hangs or ends."""
 
     # When the check has last been sure of Postfix and of the CIB, and whether Postfix then served any client.
@@ -62,10 +75,12 @@ class Orders(NamedTuple):
 
 
 class Gatekeeper:
-    def __init__(self, check: str, settings: Settings, orders: Orders, tables: Tables, announcer: Announcer) -> None:
+    def __init__(
+        self, check: str, settings: Settings, snapshot: Snapshot, tables: Tables, announcer: Announcer
+    ) -> None:
         self.check = check
         self.settings = settings
-        self.orders = orders
+        self.snapshot = snapshot
         self.node = option("CRM_meta_on_node")
         self.patience = settings.interval + settings.failures * settings.timeout + MARGIN_SECONDS
         # launcher.sh creates this file in the start of the gate, and waits until it is gone.
@@ -73,21 +88,21 @@ class Gatekeeper:
         # It rings when the next step is due.
         self.alarm = Alarm(0)
         self.exchange, self.own_test, self.remote_test, self.unblocking = (
-            Errand(Children(), seconds, self.alarm.set) for seconds in (10, 120, 2 * self.patience, 30)
+            BackgroundJob(Children(), seconds, self.alarm.set) for seconds in (10, 120, 2 * self.patience, 30)
         )
         self.membership, self.missing_nodes = Membership.UNKNOWN, 0
-        self.gate, self.published = gate_from(orders.published), orders.published
+        self.gate, self.published = gate_from(snapshot.published), snapshot.published
         # The tests of this node's Postfix that have failed in a row.
-        self.misses = 0 if orders.serves else settings.failures
+        self.misses = 0 if snapshot.serves else settings.failures
         # Whether sickness.py has taken this node out of the cluster.
-        self.is_aside = False
+        self.is_isolated = False
         self.next_round = self.served_at = time.monotonic()
         # While a round waits for its answers: until when, and how late it has begun.
         self.answered_at, self.lateness = -math.inf, -1.0
-        self.allowance = announcer.allowance
-        self.sights = Sights(orders.request.address, self.patience, announcer)
-        self.sights.update(orders.scope, tables)
-        self.sights.forget(time.monotonic())
+        self.rate_limit = announcer.rate_limit
+        self.sensor = GateSensor(snapshot.request.address, self.patience, announcer)
+        self.sensor.update(snapshot.scope, tables)
+        self.sensor.forget(time.monotonic())
 
     async def keep(self) -> None:
         while True:
@@ -96,80 +111,80 @@ class Gatekeeper:
 
     def expect_address(self) -> None:
         """Pacemaker stops the address on the other node first, so IPv6 needs no duplicate address detection."""
-        if not self.sights.is_held():
-            duplicates.suspend_detection(self.sights.ipv6_interfaces())
+        if not self.sensor.is_held():
+            ipv6_dad.suspend_detection(self.sensor.ipv6_interfaces())
 
     def follow_tables(self, tables: Tables) -> None:
-        self.sights.update(self.orders.scope, tables)
+        self.sensor.update(self.snapshot.scope, tables)
         self.alarm.set()
 
-    def follow(self, orders: Orders) -> None:
-        earlier, self.orders = self.orders, orders
-        if orders.at != earlier.at:
-            self.misses = 0 if orders.serves else self.settings.failures
-            if self.gate.position in (Position.OPEN, Position.ADMITTED, Position.HOLDING):
-                self.published = orders.published
-        if orders.scope != earlier.scope:
-            self.sights.update(orders.scope, self.sights.tables)
+    def follow(self, snapshot: Snapshot) -> None:
+        earlier, self.snapshot = self.snapshot, snapshot
+        if snapshot.at != earlier.at:
+            self.misses = 0 if snapshot.serves else self.settings.failures
+            if self.gate.state in (GateState.OPEN, GateState.ADMITTED, GateState.HOLDING):
+                self.published = snapshot.published
+        if snapshot.scope != earlier.scope:
+            self.sensor.update(snapshot.scope, self.sensor.tables)
 
     def step(self) -> float:
         """Returns the time of the next step."""
-        now, pace = time.monotonic(), PACES.get(self.gate.position, USUAL_PACE)
-        if now >= self.next_round and self.allowance.room() < ROUND_FRAMES:
-            self.next_round = self.allowance.moment_for(ROUND_FRAMES)
+        now, rate = time.monotonic(), RATES.get(self.gate.state, USUAL_RATE)
+        if now >= self.next_round and self.rate_limit.room() < ROUND_FRAMES:
+            self.next_round = self.rate_limit.moment_for(ROUND_FRAMES)
         elif now >= self.next_round:
-            self.lateness, self.next_round = now - self.next_round, now + pace.seconds
-            if self.gate.position not in (Position.OPEN, Position.ADMITTED):
-                self.sights.ask(pace)
+            self.lateness, self.next_round = now - self.next_round, now + rate.seconds
+            if self.gate.state not in (GateState.OPEN, GateState.ADMITTED):
+                self.sensor.ask(rate)
                 self.answered_at = now + ANSWER_SECONDS
         if now < self.answered_at:
-            self.allowance.reserved = MOST_FRAMES
+            self.rate_limit.reserved = MOST_FRAMES
             return self.answered_at
         lateness, self.lateness = self.lateness, -1
-        self.judge(pace, lateness, now)
-        self.allowance.reserved = MOST_FRAMES if self.gate.position is Position.ASKING else ROUND_FRAMES
+        self.judge(rate, lateness, now)
+        self.rate_limit.reserved = MOST_FRAMES if self.gate.state is GateState.ASKING else ROUND_FRAMES
         return self.next_round
 
-    def judge(self, pace: Pace, lateness: float, now: float) -> None:
+    def judge(self, rate: ProbeRate, lateness: float, now: float) -> None:
         """`lateness` is negative unless a round has just ended."""
-        position = self.gate.position
-        self.sights.listen(now)
+        state = self.gate.state
+        self.sensor.listen(now)
         self.collect_results(now)
-        sight = Sight(
-            is_held=self.sights.is_held(),
+        facts = GateFacts(
+            is_held=self.sensor.is_held(),
             is_asked=self.request.exists(),
             membership=self.membership,
-            rival=self.sights.rival(pace, now),
-            is_outranked=self.sights.is_outranked(),
-            has_network=self.sights.has_network(pace, self.missing_nodes, now),
-            is_heard=self.sights.is_heard(),
-            serves=self.misses < self.settings.failures and not self.is_aside,
+            rival=self.sensor.rival(rate, now),
+            is_outranked=self.sensor.is_outranked(),
+            has_network=self.sensor.has_network(rate, self.missing_nodes, now),
+            is_heard=self.sensor.is_heard(),
+            serves=self.misses < self.settings.failures and not self.is_isolated,
             was_paused=lateness > PAUSE_SECONDS,
         )
-        earlier, self.gate = self.gate, decide_gate(sight, self.gate, now)
-        if self.gate.position is not position:
-            self.enter(earlier, sight, now)
-        elif lateness >= 0 and announces(sight, self.gate, now):
+        earlier, self.gate = self.gate, decide_gate(facts, self.gate, now)
+        if self.gate.state is not state:
+            self.enter(earlier, facts, now)
+        elif lateness >= 0 and announces(facts, self.gate, now):
             # Only the request of this round shows that no other machine has taken over.
-            self.sights.announce()
-        if sight.is_asked and self.gate.position is not Position.ASKING and self.published == self.gate.attribute():
+            self.sensor.announce()
+        if facts.is_asked and self.gate.state is not GateState.ASKING and self.published == self.gate.attribute():
             with contextlib.suppress(FileNotFoundError):
                 self.request.unlink()
-        self.start_errands(sight, now)
-        self.unblock_pacemaker(sight, now)
+        self.start_jobs(facts, now)
+        self.unblock_pacemaker(facts, now)
 
-    def enter(self, earlier: Gate, sight: Sight, now: float) -> None:
-        position = self.gate.position
-        is_new_holder = sight.is_held and earlier.position in (Position.OPEN, Position.ASKING, Position.ADMITTED)
-        if position is Position.ASKING or is_new_holder:
-            self.sights.forget(now)
+    def enter(self, earlier: Gate, facts: GateFacts, now: float) -> None:
+        state = self.gate.state
+        is_new_holder = facts.is_held and earlier.state in (GateState.OPEN, GateState.ASKING, GateState.ADMITTED)
+        if state is GateState.ASKING or is_new_holder:
+            self.sensor.forget(now)
             self.membership, self.next_round = Membership.UNKNOWN, time.monotonic()
             self.exchange.discard()
-        if position is Position.ADMITTED and sight.membership is Membership.APART:
-            duplicates.suspend_detection(self.sights.ipv6_interfaces())
-        if earlier.position is not Position.OPEN or position is not Position.HOLDING:
-            words = f"membership {sight.membership.name}, other machine {sight.rival.name}, network {sight.has_network}"
-            log(syslog.LOG_NOTICE, f"the gate of {self.settings.address} is {position.value} ({words})")
+        if state is GateState.ADMITTED and facts.membership is Membership.APART:
+            ipv6_dad.suspend_detection(self.sensor.ipv6_interfaces())
+        if earlier.state is not GateState.OPEN or state is not GateState.HOLDING:
+            words = f"membership {facts.membership.name}, other machine {facts.rival.name}, network {facts.has_network}"
+            log(syslog.LOG_NOTICE, f"the gate of {self.settings.address} is {state.value} ({words})")
 
     def collect_results(self, now: float) -> None:
         answer, is_serving = self.exchange.result(), self.own_test.result()
@@ -181,45 +196,73 @@ class Gatekeeper:
             # A Pacemaker that starts anew has no attributes.
             self.published = ""
             # The gate asks only while a node is missing. Otherwise Pacemaker could not act on any outcome.
-            self.membership = Membership.APART if self.gate.position is Position.ASKING else Membership.UNKNOWN
+            self.membership = Membership.APART if self.gate.state is GateState.ASKING else Membership.UNKNOWN
         if is_serving is not None:
             self.misses = 0 if is_serving is True else self.misses + 1
         if self.remote_test.result() is True:
-            self.sights.served_at = now
+            self.sensor.served_at = now
 
-    def start_errands(self, sight: Sight, now: float) -> None:
-        settings, orders, value = self.settings, self.orders, self.gate.attribute()
-        pause = self.pause_of_exchange(sight, now)
+    def start_jobs(self, facts: GateFacts, now: float) -> None:
+        settings, snapshot, value = self.settings, self.snapshot, self.gate.attribute()
+        pause = self.pause_of_exchange(facts, now)
         if pause is None:
             self.membership = Membership.UNKNOWN
             self.exchange.discard()
         else:
             arguments = attribute_of(self.check), self.node, value, settings.address
             self.exchange.repeat(lambda: exchange_with_pacemaker(*arguments), pause)
-        if sight.is_held and now > orders.at + settings.interval + settings.timeout:
+        if facts.is_held and now > snapshot.at + settings.interval + settings.timeout:
             pause = settings.timeout if self.misses else settings.interval
-            self.own_test.repeat(lambda: takes_mail(orders.request, orders.unit), pause)
-        if not sight.is_held and self.gate.position is Position.CLOSED and sight.rival in (Rival.ANSWERS, Rival.FAILS):
-            request = orders.request._replace(role="remote", accept_seconds=self.patience, reply_seconds=self.patience)
-            self.remote_test.repeat(lambda: takes_mail(request, orders.unit), settings.interval)
+            self.own_test.repeat(lambda: takes_mail(snapshot.request, snapshot.unit), pause)
+        if not facts.is_held and self.gate.state is GateState.CLOSED and facts.rival in (Rival.ANSWERS, Rival.FAILS):
+            request = snapshot.request._replace(
+                role="remote", accept_seconds=self.patience, reply_seconds=self.patience
+            )
+            self.remote_test.repeat(lambda: takes_mail(request, snapshot.unit), settings.interval)
 
-    def unblock_pacemaker(self, sight: Sight, now: float) -> None:
+    def unblock_pacemaker(self, facts: GateFacts, now: float) -> None:
         """A kill needs two proofs: no node serves, and the daemon does not answer."""
-        if sight.is_held:
-            is_outage = not sight.serves or sight.has_network is False
+        if facts.is_held:
+            is_outage = not facts.serves or facts.has_network is False
         else:
-            is_outage = self.sights.has_ever_heard_holder()
-        if sight.rival is Rival.ANNOUNCES or not is_outage:
+            is_outage = self.sensor.has_ever_heard_holder()
+        if facts.rival is Rival.ANNOUNCES or not is_outage:
             self.served_at = now
         elif now >= self.served_at + OUTAGE_SECONDS:
             self.unblocking.repeat(kill_hung_daemons, OUTAGE_SECONDS)
 
-    def pause_of_exchange(self, sight: Sight, now: float) -> Optional[float]:
+    def pause_of_exchange(self, facts: GateFacts, now: float) -> Optional[float]:
         """Returns None while the gate has no use for Pacemaker, as in a whole cluster."""
         gate = self.gate
         if self.published != gate.attribute():
             return 0 if self.membership is not Membership.UNKNOWN else URGENT_SECONDS
-        if gate.position in PACES or sight.is_held and (sight.rival is Rival.ANNOUNCES or gate.is_quiet(now)):
+        if gate.state in RATES or facts.is_held and (facts.rival is Rival.ANNOUNCES or gate.is_quiet(now)):
             return URGENT_SECONDS
-        is_watchful = gate.position is Position.TAKEN or gate.met_at is not None or self.orders.lacks_node
-        return CALM_SECONDS if sight.is_held and is_watchful else None
+        is_watchful = gate.state is GateState.TAKEN or gate.met_at is not None or self.snapshot.lacks_node
+        return CALM_SECONDS if facts.is_held and is_watchful else None
+
+
+def exchange_with_pacemaker(attribute: str, node: str, value: str, address: str) -> List[object]:
+    """Returns the value once the CIB has it, the number of missing nodes, and whether another node runs the address.
+
+    The DC learns of the attribute and of the end of the gate's start through the CIB, and so in this order.
+    """
+
+    status = cluster.Status("", "")
+    if status.attributes(node).get(attribute, "") != value:
+        cluster.publish(attribute, node, value)
+        end = time.monotonic() + 1
+        while status.attributes(node).get(attribute, "") != value and time.monotonic() < end:
+            time.sleep(POLL_SECONDS)
+            status.cib = cluster.read_cib()
+    members = status.listed.findall("nodes/node[@type='member']")
+    present = {
+        one.get("name", "")
+        for one in status.listed.findall("nodes/node[@online='true']")
+        if "true" not in (one.get("pending"), one.get("unclean"))
+    }
+    others = cluster.nodes_of(cluster.elements_of(status.listed, address)) & present - {node}
+    # A node that gives way to a machine outside of this partition hands nothing over.
+    runs_elsewhere = any(status.attributes(one).get(attribute) != SERVED for one in others)
+    missing_nodes = sum(one.get("name") not in present for one in members)
+    return [status.attributes(node).get(attribute, ""), missing_nodes, runs_elsewhere]

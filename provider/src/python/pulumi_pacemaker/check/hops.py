@@ -12,7 +12,7 @@ from typing import Dict
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.log import log, log_exception
 from pulumi_pacemaker.decision.facts import Facts
-from pulumi_pacemaker.decision.hops import Admission, Answer, Answers, callers, is_called, refused_routes
+from pulumi_pacemaker.decision.hops import Admission, Answer, Answers, is_trial_requested, refused_routes, requesters
 from pulumi_pacemaker.delivery import retries
 from pulumi_pacemaker.delivery.hops import hop_in
 from pulumi_pacemaker.nexthop import pacing, trial
@@ -21,8 +21,8 @@ from pulumi_pacemaker.postfix import queued, refusals
 from pulumi_pacemaker.postfix.instance import folder_of, setting
 
 # The pause between two looks at whether a trial is due, and the same while another node waits for one.
-LOOK_SECONDS = 15
-CALLED_SECONDS = 4
+REVIEW_SECONDS = 15
+REQUESTED_SECONDS = 4
 # While Postfix defers or returns mail, a result is at most this old.
 TROUBLED_SECONDS = 45
 # `routingAgents` in postfix/drainHandicaps.ts is the same.
@@ -41,7 +41,11 @@ def read_answers(attribute: str) -> Answers:
 
 
 def pause_of(facts: Facts) -> int:
-    return CALLED_SECONDS if is_called(facts.own.name, facts.own.hops, facts.hops_of_peers()) else LOOK_SECONDS
+    return (
+        REQUESTED_SECONDS
+        if is_trial_requested(facts.own.name, facts.own.hops, facts.hops_of_peers())
+        else REVIEW_SECONDS
+    )
 
 
 def lacks_route(status: cluster.Status, facts: Facts) -> bool:
@@ -70,7 +74,7 @@ def review(check: str, status: cluster.Status, facts: Facts, folder: str, cache:
         refusals.keep_refused(folder, [])
         return {}
     node, earlier, others = facts.own.name, facts.own.hops, facts.hops_of_peers()
-    queue, is_fresh = setting(folder, "queue_directory", cache), is_called(node, earlier, others)
+    queue, is_fresh = setting(folder, "queue_directory", cache), is_trial_requested(node, earlier, others)
     is_troubled, began = has_trouble(queue, bool(refused_routes(earlier, others))), time.monotonic()
     floating = list(companions.addresses_of(status.cib, facts.settings.service).values())
     seconds = 0 if is_fresh else TROUBLED_SECONDS if is_troubled else pacing.PAUSE_SECONDS
@@ -84,7 +88,7 @@ def review(check: str, status: cluster.Status, facts: Facts, folder: str, cache:
         answered = before.after if before and before.admission == admission else ()
         # A refused login stands, because it must not be repeated.
         is_answer = result.at >= began or result.held_until > began
-        after = tuple(one for one in callers(node, result.name, admission, others) if is_answer or one in answered)
+        after = tuple(one for one in requesters(node, result.name, admission, others) if is_answer or one in answered)
         answers[result.name] = Answer(admission, result.is_certain, after)
         if admission != (before.admission if before else Admission.FULL):
             words = "serves this node" if admission == Admission.FULL else f"does not serve this node: {result.reason}"

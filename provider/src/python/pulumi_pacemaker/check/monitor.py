@@ -8,9 +8,9 @@ from typing import Optional, Tuple
 from pulumi_pacemaker.check import comparison, recovery
 from pulumi_pacemaker.check.attempts import Attempts, Occasion
 from pulumi_pacemaker.check.notes import Notes
-from pulumi_pacemaker.check.pace import Pace
+from pulumi_pacemaker.check.passive import PassiveCheck
+from pulumi_pacemaker.check.schedule import Schedule
 from pulumi_pacemaker.check.step import STEP_SECONDS, Stepper
-from pulumi_pacemaker.check.suspicion import Suspicion
 from pulumi_pacemaker.decision.decide import Decision
 from pulumi_pacemaker.decision.evidence import State
 from pulumi_pacemaker.decision.facts import Attempt, Facts, Role
@@ -31,8 +31,8 @@ class Monitor:
         self.stepper = stepper
         self.settings, self.node, self.children = stepper.settings, stepper.node, stepper.children
         self.attempts = Attempts(stepper, Notes(self.children.notes))
-        self.suspicion = Suspicion(int(ocf.option("port")), self.settings.timeout)
-        self.pace = Pace(self.settings, time.monotonic())
+        self.passive_check = PassiveCheck(int(ocf.option("port")), self.settings.timeout)
+        self.schedule = Schedule(self.settings, time.monotonic())
         self.suspected_since: Optional[float] = None
         # What `question` has returned after the last test.
         self.answered: object = None
@@ -55,19 +55,22 @@ class Monitor:
     def is_due(self, now: float) -> bool:
         """This starts no process. Where no change of the CIB can be noticed, the node never counts as idle."""
         if self.answered is None:
-            return self.pace.is_due(False, None, now)
+            return self.schedule.is_due(False, None, now)
         if not self.stepper.mark or not self.is_settled():
-            self.pace.note_change(now)
+            self.schedule.note_change(now)
         is_running = self.stepper.facts.role is Role.RUNNING
-        since = self.suspicion.since(self.attempts.master() if is_running else 0, now)
+        since = self.passive_check.since(self.attempts.master() if is_running else 0, now)
         self.suspected_since = since if is_running else None
-        self.pace.client_at, self.pace.connected_at = self.suspicion.client_at, self.suspicion.connected_at
-        return self.pace.is_due(self.question() != self.answered, self.suspected_since, now)
+        self.schedule.client_at, self.schedule.connected_at = (
+            self.passive_check.client_at,
+            self.passive_check.connected_at,
+        )
+        return self.schedule.is_due(self.question() != self.answered, self.suspected_since, now)
 
     async def run(self) -> None:
         now, self.answered = time.monotonic(), None
-        self.pace.tested_at = now
-        is_idle = not self.pace.has_changed_lately(now) and not self.suspicion.has_clients(now)
+        self.schedule.tested_at = now
+        is_idle = not self.schedule.has_changed_lately(now) and not self.passive_check.has_clients(now)
         occasion = Occasion(is_idle, is_suspected=self.suspected_since is not None)
         # The first attempt has begun with the silence that has caused the suspicion, if that has gone on since.
         started = max(self.suspected_since or now, now - self.settings.timeout / 4)
@@ -75,7 +78,7 @@ class Monitor:
         decision = await self.stepper.step(lambda facts: facts._replace(crashed=self.crashed()), is_routine=True)
         await self.test(decision, occasion, started)
         question = self.question()
-        self.suspicion.overlook_connections()
+        self.passive_check.ignore_past_connections()
         await self.publish_findings()
         self.answered = question
 

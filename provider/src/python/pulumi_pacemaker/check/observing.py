@@ -6,7 +6,7 @@ from typing import Callable, FrozenSet, Tuple
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.check import comparison, hops, outdated
-from pulumi_pacemaker.check.brief import Brief, read_brief
+from pulumi_pacemaker.check.addresses import AddressStatus, read_address_status
 from pulumi_pacemaker.decision.facts import Facts, Node, Settings
 from pulumi_pacemaker.decision.grades import read_grade
 from pulumi_pacemaker.decision.verdicts import Verdict, read_verdict
@@ -42,11 +42,11 @@ def placement(status: cluster.Status, check: str, settings: Settings, cache: Cac
     return place
 
 
-def read_facts(status: cluster.Status, check: str, node: str, settings: Settings) -> Tuple[Facts, Brief]:
+def read_facts(status: cluster.Status, check: str, node: str, settings: Settings) -> Tuple[Facts, AddressStatus]:
     """Leaves out the time, the `placement`, and what the sensors of this node add."""
     service, address, cib = settings.service, settings.address, status.cib
-    brief = read_brief(status, check, service, node)
-    reports = brief.reports() if settings.tests_network else {}
+    address_status = read_address_status(status, check, service, node)
+    reports = address_status.reports() if settings.tests_network else {}
     missing = f".//lrm_resource[@id='{check}']/lrm_rsc_op[@rc-code='{OCF_NOT_INSTALLED}']"
     without_agent = {one.get("uname") for one in cib.findall("status/node_state") if one.findall(missing)}
 
@@ -69,7 +69,9 @@ def read_facts(status: cluster.Status, check: str, node: str, settings: Settings
         )
 
     holders = cluster.nodes_of(cluster.elements_of(status.root, address)) & status.online
-    parts = [one for name in (check, service, *brief.ids.values()) for one in cluster.elements_of(status.root, name)]
+    parts = [
+        one for name in (check, service, *address_status.ids.values()) for one in cluster.elements_of(status.root, name)
+    ]
     facts = Facts(
         settings,
         read_at=0,
@@ -80,7 +82,7 @@ def read_facts(status: cluster.Status, check: str, node: str, settings: Settings
         is_hot=status.is_cloned,
         is_managed=all(one.get("managed") == "true" for one in parts if cluster.nodes_of([one]) <= {node}),
         has_quorum=status.has_quorum(),
-        are_all_online=brief.are_all_online,
+        are_all_online=address_status.are_all_online,
         has_unclean_node=status.root.find("nodes/node[@unclean='true']") is not None,
     )
-    return facts, brief
+    return facts, address_status

@@ -10,13 +10,13 @@ from typing import List, NamedTuple, Optional, Tuple
 from pulumi_pacemaker.base.bounded import HUNG
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.log import log
-from pulumi_pacemaker.decision.grades import Grade
-from pulumi_pacemaker.intake.intake import Examination
+from pulumi_pacemaker.decision.grades import Grade, serves_nobody
+from pulumi_pacemaker.intake.intake import IntakeTest
 from pulumi_pacemaker.intake.parts import Defect
 from pulumi_pacemaker.intake.plan import Plan, is_below, make_plan, plan_of_port
+from pulumi_pacemaker.intake.request import Request, Result
 from pulumi_pacemaker.intake.silence import cleanup_looks_stuck
 from pulumi_pacemaker.intake.standalone import SPINNING_MASTER, STOPPED_MASTER
-from pulumi_pacemaker.intake.visit import Request, Result
 from pulumi_pacemaker.postfix.instance import folder_of, setting
 from pulumi_pacemaker.postfix.master import master_of
 from pulumi_pacemaker.postfix.needs import port_of
@@ -97,7 +97,7 @@ def problem_of(result: Result, request: Request, unit: str) -> Optional[Problem]
 
 
 def probe(
-    request: Request, unit: str, visits: List[float], cache: Cache, due: float = math.inf
+    request: Request, unit: str, session_times: List[float], cache: Cache, due: float = math.inf
 ) -> Tuple[Optional[Problem], List[str]]:
     """Also returns the doubts. A test that begins a little after it was `due` still ends on time."""
     began = max(min(due, time.monotonic()), time.monotonic() - request.accept_seconds / 4)
@@ -113,4 +113,9 @@ def probe(
     request = request._replace(port=port, ports=list(dict.fromkeys([port, *request.ports])))
     if request.role == "running" and request.needs_mail and not request.is_thorough:
         request = request._replace(is_thorough=cleanup_looks_stuck())
-    return problem_of(Examination(request, plan, began, visits).result(), request, unit), list(plan.unloaded)
+    return problem_of(IntakeTest(request, plan, began, session_times).result(), request, unit), list(plan.unloaded)
+
+
+def takes_mail(request: Request, unit: str) -> bool:
+    problem, _ = probe(request, unit, [], Cache())
+    return problem is None or not serves_nobody(problem.grade)

@@ -9,11 +9,11 @@ from typing import Callable, List, Tuple
 from pulumi_pacemaker.base.alarm import Alarm
 from pulumi_pacemaker.base.children import Children
 from pulumi_pacemaker.check.acting import carry_out
-from pulumi_pacemaker.check.brief import Brief
+from pulumi_pacemaker.check.addresses import AddressStatus
 from pulumi_pacemaker.check.observing import placement, read_facts, read_settings
 from pulumi_pacemaker.check.saved import SavedMemory
 from pulumi_pacemaker.decision.actions import Action, Do
-from pulumi_pacemaker.decision.decide import LOOK_SECONDS, Decision, decide
+from pulumi_pacemaker.decision.decide import RECHECK_SECONDS, Decision, decide
 from pulumi_pacemaker.decision.facts import Facts
 from pulumi_pacemaker.pacemaker import changes, cluster
 from pulumi_pacemaker.pacemaker.ocf import option
@@ -30,7 +30,7 @@ Sense = Callable[[Facts], Facts]
 class Stepper:
     # These are set by the first step. A child that needs `place` of the facts takes them from `placed_facts`.
     facts: Facts
-    brief: Brief
+    address_status: AddressStatus
 
     def __init__(self, check: str, children: Children) -> None:
         self.check = check
@@ -63,7 +63,7 @@ class Stepper:
         """The step waits until the CIB has stopped changing, so that it does not slow down a move."""
         earlier, self.seen = self.seen, changes.sample(self.mark)
         if self.seen != self.mark and not self.turn.locked():
-            self.alarm.set(now if self.seen == earlier else now + LOOK_SECONDS)
+            self.alarm.set(now if self.seen == earlier else now + RECHECK_SECONDS)
         return self.seen != self.mark
 
     def is_unchanged(self, now: float) -> bool:
@@ -79,7 +79,7 @@ class Stepper:
             is_known = is_routine and self.is_unchanged(now)
             self.asked_at, asked_at = -math.inf, self.asked_at if is_known else now
             work = partial(self.observe_and_decide, sense, is_known)
-            self.mark, self.facts, self.brief, decision = await self.children.start(work, STEP_SECONDS)
+            self.mark, self.facts, self.address_status, decision = await self.children.start(work, STEP_SECONDS)
             self.decision = decision
             for moment in filter(None, (decision.wake_at, decision.announce_at)):
                 self.alarm.set(moment)
@@ -92,18 +92,18 @@ class Stepper:
                 self.asked_at = asked_at
         return decision
 
-    def observe_and_decide(self, sense: Sense, is_known: bool) -> Tuple[changes.Mark, Facts, Brief, Decision]:
+    def observe_and_decide(self, sense: Sense, is_known: bool) -> Tuple[changes.Mark, Facts, AddressStatus, Decision]:
         if not is_known:
             self.mark = changes.take_mark()
             status = cluster.current_status(self.cache, self.check, self.settings.service)
-            self.facts, self.brief = read_facts(status, self.check, self.node, self.settings)
+            self.facts, self.address_status = read_facts(status, self.check, self.node, self.settings)
         facts = self.facts._replace(read_at=time.monotonic(), attempt=None, crashed=())
         for one in (*self.sensors, sense):
             facts = one(facts)
         self.facts = facts
         decision = decide(self.placed_facts(), self.decision.memory, time.monotonic())
         self.saved.save(decision.memory)
-        return self.mark, facts, self.brief, decision
+        return self.mark, facts, self.address_status, decision
 
     def act(self, actions: List[Action]) -> None:
         for action in actions:

@@ -11,7 +11,7 @@ import syslog
 import time
 from typing import Any, Dict, List, Optional
 
-from pulumi_pacemaker.base.bounded import HUNG, Step
+from pulumi_pacemaker.base.bounded import HUNG, ChildCall
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.base.owners import listeners_at, listeners_of_path, sockets_on, unit_of
@@ -46,7 +46,7 @@ def review_deliveries(
         notes.forget("awaited")
         return
     survey, seconds = Survey(read_configuration(folder), 0), max(timeout, ANSWER_SECONDS)
-    for hop in idle_parts(survey, notes.facts):
+    for hop in idle_parts(survey, notes.values):
         if hop == QMGR:
             restart_qmgr(survey, notes, seconds)
             continue
@@ -60,20 +60,20 @@ def review_deliveries(
                 recovery.request(resource, node, "mail waits for it")
 
 
-def idle_parts(survey: Survey, facts: Dict[str, Any]) -> List[Hop]:
+def idle_parts(survey: Survey, remembered: Dict[str, Any]) -> List[Hop]:
     """The parts that have taken none of their waiting messages within the patience. A busy one takes some."""
     # A message can move between the queues while they are listed, which at worst delays a restart.
     present = {one: set(map(os.path.basename, queued.files_below(os.path.join(survey.queue, one)))) for one in QUEUES}
     anywhere = {name for names in present.values() for name in names}
     waiting = {hop: [one.id for one in delays] for hop, delays in survey.waiting_for_local_servers().items()}
     waiting[QMGR] = [os.path.basename(one.path) for one in queued.messages(survey.queue, "incoming")]
-    earlier, now, idle = facts.get("awaited", {}), time.monotonic(), []
-    facts["awaited"] = {}
+    earlier, now, idle = remembered.get("awaited", {}), time.monotonic(), []
+    remembered["awaited"] = {}
     for hop in filter(waiting.get, waiting):
         since, names = earlier.get(str(hop), (now, []))
         if not (present["incoming"] if hop == QMGR else anywhere).issuperset(names):
             since = now
-        facts["awaited"][str(hop)] = (since, waiting[hop])
+        remembered["awaited"][str(hop)] = (since, waiting[hop])
         if now - since >= PATIENCE_SECONDS:
             idle.append(hop)
     return idle
@@ -90,7 +90,7 @@ def restart_qmgr(survey: Survey, notes: Notes, seconds: float) -> None:
             connection.recv(1)
 
     managers = [one for one in survey.daemons if one.name in ("qmgr", "oqmgr")]
-    is_hung = any(one.is_stopped for one in managers) or Step(ask_for_scan, seconds).result() == HUNG
+    is_hung = any(one.is_stopped for one in managers) or ChildCall(ask_for_scan, seconds).result() == HUNG
     if managers and is_hung and notes.may_unblock():
         log(syslog.LOG_ERR, "restarting qmgr: it does not answer, and mail waits in the incoming queue")
         for manager in managers:
@@ -116,8 +116,8 @@ def hangs(hop: Hop, queue: str, seconds: float) -> bool:
             connection.recv(4096)
             connection.sendall(b"QUIT\r\n")
 
-    step = Step(await_greeting, seconds)
+    call = ChildCall(await_greeting, seconds)
     # One look could fall between two sessions.
-    moments = (step.deadline - seconds / 2, step.deadline)
-    is_busy = any(not step.ends_by(one) and sessions_at(hop.place(queue), greets=True) for one in moments)
-    return step.result() == HUNG and not is_busy
+    moments = (call.deadline - seconds / 2, call.deadline)
+    is_busy = any(not call.ends_by(one) and sessions_at(hop.place(queue), greets=True) for one in moments)
+    return call.result() == HUNG and not is_busy

@@ -4,7 +4,7 @@ import json
 import math
 from typing import List, Optional
 
-from pulumi_pacemaker.check.brief import Brief, attribute_of
+from pulumi_pacemaker.check.addresses import AddressStatus, attribute_of
 from pulumi_pacemaker.check.step import Stepper
 from pulumi_pacemaker.decision.actions import Do
 from pulumi_pacemaker.decision.facts import Address, Facts
@@ -25,8 +25,8 @@ class Watcher:
         self.settings, self.node = stepper.settings, stepper.node
         rounds = self.settings.silent_rounds()
         gateway_rounds = max(2 * rounds, math.ceil(GATEWAY_SECONDS / self.settings.round_seconds()))
-        self.sensor = Sensor(tables, announcer.allowance, rounds, gateway_rounds)
-        self.brief: Optional[Brief] = None
+        self.sensor = Sensor(tables, announcer.rate_limit, rounds, gateway_rounds)
+        self.address_status: Optional[AddressStatus] = None
         self.report: Report = {}
         self.troubles: List[object] = []
         self.change_count = 0
@@ -46,11 +46,11 @@ class Watcher:
 
     def follow_step(self) -> None:
         stepper = self.stepper
-        if stepper.brief != self.brief:
-            if stepper.brief.scope != self.sensor.scope:
+        if stepper.address_status != self.address_status:
+            if stepper.address_status.scope != self.sensor.scope:
                 stepper.alarm.set()
-            self.brief = stepper.brief
-            self.sensor.update(self.brief.scope, [one.report for one in stepper.facts.peers if one.report])
+            self.address_status = stepper.address_status
+            self.sensor.update(self.address_status.scope, [one.report for one in stepper.facts.peers if one.report])
             self.renew_report()
         announced = [one.subject for one in stepper.decision.actions if one.kind is Do.ANNOUNCE]
         self.announcer.announce(self.sensor.tables, announced)
@@ -68,21 +68,23 @@ class Watcher:
 
     def sense(self, facts: Facts) -> Facts:
         """This runs in the child of a step."""
-        brief, notes = self.stepper.brief, self.stepper.children.notes
+        address_status, notes = self.stepper.address_status, self.stepper.children.notes
         text = json.dumps(fields_of(self.report), separators=(",", ":"))
         # Pacemaker forgets the attributes of a node that it has lost sight of.
-        if self.report and not text == notes.get("report") == brief.published.get(self.node):
+        if self.report and not text == notes.get("report") == address_status.published.get(self.node):
             cluster.publish(attribute_of(self.stepper.check), self.node, text)
             notes["report"] = text
-        known = brief.ids if brief.scope == self.sensor.scope else {}
-        return facts._replace(report=self.report or None, addresses=tuple(self.address_of(ip, brief) for ip in known))
+        known = address_status.ids if address_status.scope == self.sensor.scope else {}
+        return facts._replace(
+            report=self.report or None, addresses=tuple(self.address_of(ip, address_status) for ip in known)
+        )
 
     def is_findable(self, ip: str) -> bool:
         return bool(self.sensor.attachments[ip].subnet or self.sensor.scope.nics[ip])
 
-    def address_of(self, ip: str, brief: Brief) -> Address:
-        status, resource, attachment = self.stepper.status, brief.ids[ip], self.sensor.attachments[ip]
-        link, is_placed = self.sensor.tables.links.get(attachment.interface), ip in brief.placed
+    def address_of(self, ip: str, address_status: AddressStatus) -> Address:
+        status, resource, attachment = self.stepper.status, address_status.ids[ip], self.sensor.attachments[ip]
+        link, is_placed = self.sensor.tables.links.get(attachment.interface), ip in address_status.placed
         is_held = bool(holder_of(self.sensor.tables, ip) or (is_placed and link and ip in link.addresses))
         if is_placed:
             # While a restart for new parameters waits for the grace period, the kernel has the old address.
@@ -98,5 +100,5 @@ class Watcher:
             is_placed=is_placed,
             is_changing=is_changing,
             runs_elsewhere=bool(status.running_nodes(resource) - {self.node}),
-            has_failed=ip in brief.failed,
+            has_failed=ip in address_status.failed,
         )

@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 from typing import Dict, Optional
 
-from pulumi_pacemaker.base.children import Children, Errand, Failure, Overdue
+from pulumi_pacemaker.base.children import BackgroundJob, Children, Failure, Overdue
 from pulumi_pacemaker.base.log import log_lines
 from pulumi_pacemaker.daemon.triggers import Triggers
 from pulumi_pacemaker.pacemaker import changes
@@ -44,7 +44,7 @@ class Agent:
         self.variables = variables
         self.resource, self.task = variables["AGENT"], variables["task"]
         self.pulsed_at = time.monotonic()
-        self.errand = Errand(Children(), int(variables["AGENT_SECONDS"]), lambda: self.report(self.errand.result()))
+        self.job = BackgroundJob(Children(), int(variables["AGENT_SECONDS"]), lambda: self.report(self.job.result()))
         self.last_error = ""
         # The task "drain" waits for mail to become due, which is no event.
         self.triggers = Triggers() if self.task in ("noreset", "grace") else None
@@ -55,14 +55,14 @@ class Agent:
     def monitor(self, now: float) -> None:
         """An agent that has just started, or whose last work has failed, always works."""
         is_sound = self.file.with_suffix(".works").exists()
-        mark = self.errand.children.notes.get("mark", {}) if is_sound else {}
-        if not self.errand.is_running and (self.triggers is None or self.triggers.is_due(mark, now)):
-            self.errand.repeat(self.run_task)
+        mark = self.job.children.notes.get("mark", {}) if is_sound else {}
+        if not self.job.is_running and (self.triggers is None or self.triggers.is_due(mark, now)):
+            self.job.repeat(self.run_task)
 
     def run_task(self) -> None:
         """This runs in a child. The stop of the agent takes the same lock before it removes the file."""
         os.environ.update(self.variables)
-        self.errand.children.notes["mark"] = changes.take_mark() if self.triggers else {}
+        self.job.children.notes["mark"] = changes.take_mark() if self.triggers else {}
         try:
             file = self.file.open()
         except FileNotFoundError:
@@ -70,7 +70,7 @@ class Agent:
         with file:
             fcntl.flock(file, fcntl.LOCK_EX)
             if os.fstat(file.fileno()).st_nlink:
-                TASKS[self.task](self.resource, self.errand.children.cache)
+                TASKS[self.task](self.resource, self.job.children.cache)
 
     def report(self, failure: Optional[Failure]) -> None:
         """An error that repeats itself is logged once. An empty file needs no free space."""

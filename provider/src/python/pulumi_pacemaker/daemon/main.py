@@ -64,7 +64,7 @@ class Daemon:
 
     def restart(self) -> None:
         """A node that has stepped aside may be unable to start a daemon."""
-        if not (self.check and self.check.sickness.is_aside):
+        if not (self.check and self.check.guard.is_isolated):
             self.end(RESTART)
 
     def read_pulses(self) -> None:

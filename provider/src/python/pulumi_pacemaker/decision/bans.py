@@ -57,7 +57,7 @@ def has_come(now: float, moment: Optional[float]) -> bool:
     return moment is not None and now >= moment
 
 
-def kept_or(moment: Optional[float], new: float) -> float:
+def value_or(moment: Optional[float], new: float) -> float:
     return new if moment is None else moment
 
 
@@ -83,9 +83,9 @@ def inquire(inquiry: Inquiry, situation: Situation, evidence: Evidence, grade: i
         return Inquiry(), False
     seconds = facts.settings.interval + facts.settings.timeout
     is_first = facts.own.verdict is not Verdict.FAILED and not fault.marks
-    fresh_until = kept_or(inquiry.fresh_until, now + seconds) if is_first else None
+    fresh_until = value_or(inquiry.fresh_until, now + seconds) if is_first else None
     better, is_unanswered = nodes_without(fault, situation, grade)
-    answers_by = kept_or(inquiry.answers_by, now + seconds + SLOW_NODE_SECONDS) if is_unanswered else None
+    answers_by = value_or(inquiry.answers_by, now + seconds + SLOW_NODE_SECONDS) if is_unanswered else None
     if is_before(now, answers_by) or not situation.could_serve(better):
         return Inquiry(answers_by, fresh_until), False
     if facts.role is not Role.RUNNING:
@@ -94,7 +94,7 @@ def inquire(inquiry: Inquiry, situation: Situation, evidence: Evidence, grade: i
     is_confirmed = facts.attempt is not None and has_come(facts.attempt.began, inquiry.found_at)
     if is_confirmed or is_before(now, fresh_until):
         return Inquiry(), True
-    return Inquiry(answers_by, fresh_until, kept_or(inquiry.found_at, now)), False
+    return Inquiry(answers_by, fresh_until, value_or(inquiry.found_at, now)), False
 
 
 def has_better_network(situation: Situation, evidence: Evidence, grade: int) -> bool:
@@ -123,7 +123,7 @@ def advance(delays: Delays, situation: Situation, is_worse: bool, now: float) ->
         )
     # Nobody is in the middle of a change if a node comes up without a default route.
     is_new = not delays.has_report and any(one.fault == "no-default-route" for one in (facts.report or {}).values())
-    patient_until = kept_or(delays.patient_until, now if is_new else now + PATIENCE_SECONDS)
+    patient_until = value_or(delays.patient_until, now if is_new else now + PATIENCE_SECONDS)
     return delays._replace(
         has_report=delays.has_report or facts.report is not None,
         was_shared=is_link and not is_worse,

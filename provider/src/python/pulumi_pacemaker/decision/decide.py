@@ -21,7 +21,7 @@ from pulumi_pacemaker.decision.verdicts import Verdict
 # A verdict that the CIB does not show after this time has been changed by somebody else.
 WRITE_SECONDS = 2
 # The pause between two looks at the cluster while this node's network fails, or while it may be needed.
-LOOK_SECONDS = 1
+RECHECK_SECONDS = 1
 
 
 class Memory(NamedTuple):
@@ -50,7 +50,7 @@ class Decision(NamedTuple):
 
 def decide(facts: Facts, memory: Memory, now: float) -> Decision:
     if now > facts.read_at + facts.settings.fresh_seconds() or not facts.has_quorum:
-        return Decision(memory, [], wake_at=now + LOOK_SECONDS)
+        return Decision(memory, [], wake_at=now + RECHECK_SECONDS)
     is_shown = facts.own.verdict is memory.verdict
     is_in_flight = not is_shown and is_before(now, memory.written_by)
     is_pass = facts.attempt is not None and facts.attempt.fault is None
@@ -68,7 +68,7 @@ def decide(facts: Facts, memory: Memory, now: float) -> Decision:
     if is_pass:
         memory = memory._replace(restarts=Tries(), cleanups=Tries())
     if is_in_flight:
-        return Decision(memory, [], evidence.misses > 0, memory.verdict is Verdict.FAILING, now + LOOK_SECONDS / 4)
+        return Decision(memory, [], evidence.misses > 0, memory.verdict is Verdict.FAILING, now + RECHECK_SECONDS / 4)
     return with_remedies(judge(situation, memory, now), situation, proven, now)
 
 
@@ -119,7 +119,7 @@ def judge(situation: Situation, memory: Memory, now: float) -> Decision:
         delays=bans.with_hold(delays, situation, is_banned, now),
     )
     is_watchful = fails(network.grade) or has_link_fault(facts.report) or (is_banned and not fails(grade))
-    moments = [now + LOOK_SECONDS if is_watchful else None, delays.settled_at, delays.patient_until]
+    moments = [now + RECHECK_SECONDS if is_watchful else None, delays.settled_at, delays.patient_until]
     # A banned node is in no hurry, unless a hung service waits for its restart.
     is_urgent = not is_banned or bool(facts.attempt and facts.attempt.fault and facts.attempt.fault.hung)
     needs_attempt = is_urgent and (evidence.misses > 0 or is_confirming)
@@ -187,7 +187,7 @@ def with_remedies(decision: Decision, situation: Situation, proven: Optional[Fau
     return decision._replace(
         memory=memory._replace(evidence=evidence, repairs=repairs, restarts=tried, cleanups=cleanups),
         actions=[*actions, *hung, *retried, *repaired],
-        wake_at=earliest(now, [decision.wake_at, now + LOOK_SECONDS if is_unsettled else None]),
+        wake_at=earliest(now, [decision.wake_at, now + RECHECK_SECONDS if is_unsettled else None]),
         announce_at=earliest(now, [repairs.announce_at]),
     )
 

@@ -7,7 +7,7 @@ has the states and their transitions.
 from enum import Enum
 from typing import NamedTuple, Optional
 
-from pulumi_pacemaker.decision.bans import LAG_SECONDS, has_come, is_before, kept_or
+from pulumi_pacemaker.decision.bans import LAG_SECONDS, has_come, is_before, value_or
 
 # The values of the node attribute. model/gate.ts has the location rules that read them.
 SERVED, CUT_OFF, TAKEN = "served", "cut-off", "taken"
@@ -30,7 +30,7 @@ STEADY_SECONDS = 2
 PROBE_SECONDS = 10
 
 
-class Position(str, Enum):
+class GateState(str, Enum):
     # The node neither has the address nor is about to get it.
     OPEN = "open"
     # The start of the gate waits for the outcome of the test.
@@ -68,7 +68,7 @@ class Rival(Enum):
     FAILS = 4
 
 
-class Sight(NamedTuple):
+class GateFacts(NamedTuple):
     """What the gatekeeper's sensors say."""
 
     is_held: bool = False
@@ -89,7 +89,7 @@ class Sight(NamedTuple):
 
 
 class Gate(NamedTuple):
-    position: Position = Position.OPEN
+    state: GateState = GateState.OPEN
     # Why the gate is closed.
     reason: str = ""
     # When the position ends by itself: for CLOSED at the earliest, and for the others at the latest.
@@ -100,79 +100,79 @@ class Gate(NamedTuple):
     announced_at: Optional[float] = None
 
     def attribute(self) -> str:
-        return TAKEN if self.position is Position.TAKEN else self.reason
+        return TAKEN if self.state is GateState.TAKEN else self.reason
 
     def is_quiet(self, now: float) -> bool:
         """The other machine may have the clients, and an announcement would take them away."""
-        return self.position is Position.HOLDING and self.met_at is not None and now < self.met_at + QUIET_SECONDS
+        return self.state is GateState.HOLDING and self.met_at is not None and now < self.met_at + QUIET_SECONDS
 
 
 def gate_from(attribute: str) -> Gate:
     """A new process goes on from what the earlier one has published."""
     if attribute in (SERVED, CUT_OFF):
-        return Gate(Position.CLOSED, attribute)
-    return Gate(Position.TAKEN if attribute == TAKEN else Position.OPEN)
+        return Gate(GateState.CLOSED, attribute)
+    return Gate(GateState.TAKEN if attribute == TAKEN else GateState.OPEN)
 
 
-def decide_gate(sight: Sight, gate: Gate, now: float) -> Gate:
-    return with_address(sight, gate, now) if sight.is_held else without_address(sight, gate, now)
+def decide_gate(facts: GateFacts, gate: Gate, now: float) -> Gate:
+    return with_address(facts, gate, now) if facts.is_held else without_address(facts, gate, now)
 
 
-def announces(sight: Sight, gate: Gate, now: float) -> bool:
-    return gate.position in (Position.HOLDING, Position.TAKEN) and sight.serves and not gate.is_quiet(now)
+def announces(facts: GateFacts, gate: Gate, now: float) -> bool:
+    return gate.state in (GateState.HOLDING, GateState.TAKEN) and facts.serves and not gate.is_quiet(now)
 
 
-def without_address(sight: Sight, gate: Gate, now: float) -> Gate:
-    if gate.position not in (Position.ASKING, Position.CLOSED):
-        if sight.is_asked and (sight.rival is Rival.ANNOUNCES or not is_before(now, gate.fresh_until)):
-            return Gate(Position.ASKING)
-        return gate if gate.position is Position.ADMITTED and is_before(now, gate.until) else Gate()
-    if sight.membership is Membership.UNKNOWN:
+def without_address(facts: GateFacts, gate: Gate, now: float) -> Gate:
+    if gate.state not in (GateState.ASKING, GateState.CLOSED):
+        if facts.is_asked and (facts.rival is Rival.ANNOUNCES or not is_before(now, gate.fresh_until)):
+            return Gate(GateState.ASKING)
+        return gate if gate.state is GateState.ADMITTED and is_before(now, gate.until) else Gate()
+    if facts.membership is Membership.UNKNOWN:
         return gate
-    if sight.membership is not Membership.APART:
-        return Gate(Position.ADMITTED, until=now + START_SECONDS) if sight.is_asked else Gate()
-    if sight.has_network is False:
+    if facts.membership is not Membership.APART:
+        return Gate(GateState.ADMITTED, until=now + START_SECONDS) if facts.is_asked else Gate()
+    if facts.has_network is False:
         # After a fault of the switch, the port of the holder may come back later than this one.
-        return Gate(Position.CLOSED, CUT_OFF, until=now + LAG_SECONDS)
-    if sight.rival in (Rival.ANNOUNCES, Rival.ANSWERS) or (sight.rival is Rival.FAILS and not sight.serves):
-        return Gate(Position.CLOSED, SERVED)
-    if sight.has_network is None or sight.rival is Rival.UNKNOWN or is_before(now, gate.until):
+        return Gate(GateState.CLOSED, CUT_OFF, until=now + LAG_SECONDS)
+    if facts.rival in (Rival.ANNOUNCES, Rival.ANSWERS) or (facts.rival is Rival.FAILS and not facts.serves):
+        return Gate(GateState.CLOSED, SERVED)
+    if facts.has_network is None or facts.rival is Rival.UNKNOWN or is_before(now, gate.until):
         return gate
-    fresh_seconds = FRESH_FAILURE_SECONDS if sight.rival is Rival.FAILS else FRESH_SECONDS
-    return Gate(Position.ADMITTED, until=now + START_SECONDS, fresh_until=now + fresh_seconds)
+    fresh_seconds = FRESH_FAILURE_SECONDS if facts.rival is Rival.FAILS else FRESH_SECONDS
+    return Gate(GateState.ADMITTED, until=now + START_SECONDS, fresh_until=now + fresh_seconds)
 
 
-def with_address(sight: Sight, gate: Gate, now: float) -> Gate:
-    if gate.position is Position.CLOSED:
+def with_address(facts: GateFacts, gate: Gate, now: float) -> Gate:
+    if gate.state is GateState.CLOSED:
         # Pacemaker has yet to stop the address.
-        return Gate(Position.TAKEN) if sight.rival in (Rival.NONE, Rival.FAILS) else gate
-    if gate.position not in (Position.HOLDING, Position.TAKEN):
-        return Gate(Position.HOLDING if gate.position is Position.OPEN else Position.TAKEN)
-    if sight.was_paused or not sight.is_heard or not sight.serves:
+        return Gate(GateState.TAKEN) if facts.rival in (Rival.NONE, Rival.FAILS) else gate
+    if gate.state not in (GateState.HOLDING, GateState.TAKEN):
+        return Gate(GateState.HOLDING if gate.state is GateState.OPEN else GateState.TAKEN)
+    if facts.was_paused or not facts.is_heard or not facts.serves:
         # Another machine may have taken over, also one that this node has met before.
-        gate = Gate(Position.HOLDING)
+        gate = Gate(GateState.HOLDING)
     gate = gate._replace(
-        met_at=None if sight.rival in (Rival.UNKNOWN, Rival.NONE) else kept_or(gate.met_at, now),
-        announced_at=kept_or(gate.announced_at, now) if sight.rival is Rival.ANNOUNCES else None,
+        met_at=None if facts.rival in (Rival.UNKNOWN, Rival.NONE) else value_or(gate.met_at, now),
+        announced_at=value_or(gate.announced_at, now) if facts.rival is Rival.ANNOUNCES else None,
     )
-    is_apart = sight.membership is Membership.APART
-    if is_apart and gate.announced_at is not None and now >= gate.announced_at + patience_of(sight, gate):
-        return Gate(Position.CLOSED, SERVED)
-    if gate.position is Position.TAKEN:
-        return changed_after(gate, sight.membership is Membership.WHOLE, PROBE_SECONDS, Position.HOLDING, now)
+    is_apart = facts.membership is Membership.APART
+    if is_apart and gate.announced_at is not None and now >= gate.announced_at + patience_of(facts, gate):
+        return Gate(GateState.CLOSED, SERVED)
+    if gate.state is GateState.TAKEN:
+        return changed_after(gate, facts.membership is Membership.WHOLE, PROBE_SECONDS, GateState.HOLDING, now)
     # A holder that announces the address has the clients: at once in spite of another machine, and else after a while.
-    has_clients = is_apart and sight.is_heard and announces(sight, gate, now)
-    return changed_after(gate, has_clients, STEADY_SECONDS if gate.met_at is None else 0, Position.TAKEN, now)
+    has_clients = is_apart and facts.is_heard and announces(facts, gate, now)
+    return changed_after(gate, has_clients, STEADY_SECONDS if gate.met_at is None else 0, GateState.TAKEN, now)
 
 
-def changed_after(gate: Gate, condition: bool, seconds: float, position: Position, now: float) -> Gate:
+def changed_after(gate: Gate, condition: bool, seconds: float, state: GateState, now: float) -> Gate:
     """The gate gets the position once the condition has held for this long."""
-    until = kept_or(gate.until, now + seconds) if condition else None
-    return gate._replace(position=position, until=None) if has_come(now, until) else gate._replace(until=until)
+    until = value_or(gate.until, now + seconds) if condition else None
+    return gate._replace(state=state, until=None) if has_come(now, until) else gate._replace(until=until)
 
 
-def patience_of(sight: Sight, gate: Gate) -> float:
+def patience_of(facts: GateFacts, gate: Gate) -> float:
     """How long a holder keeps the address while another machine announces it."""
-    if gate.position is Position.HOLDING:
+    if gate.state is GateState.HOLDING:
         return 0
-    return OUTRANKED_SECONDS if sight.is_outranked else PATIENCE_SECONDS
+    return OUTRANKED_SECONDS if facts.is_outranked else PATIENCE_SECONDS

@@ -31,7 +31,7 @@ class Answer(NamedTuple):
 Answers = Dict[str, Answer]
 
 
-def callers(node: str, route: str, admission: int, others: Dict[str, Answers]) -> Tuple[str, ...]:
+def requesters(node: str, route: str, admission: int, others: Dict[str, Answers]) -> Tuple[str, ...]:
     """The nodes that call for a trial of this one: those that are worse off, and better ones that have answered it."""
     answers = [(name, one[route]) for name, one in sorted(others.items()) if route in one]
     return tuple(
@@ -39,17 +39,17 @@ def callers(node: str, route: str, admission: int, others: Dict[str, Answers]) -
     )
 
 
-def is_called(node: str, own: Answers, others: Dict[str, Answers]) -> bool:
-    return any(set(callers(node, route, one.admission, others)) - set(one.after) for route, one in own.items())
+def is_trial_requested(node: str, own: Answers, others: Dict[str, Answers]) -> bool:
+    return any(set(requesters(node, route, one.admission, others)) - set(one.after) for route, one in own.items())
 
 
-def witnesses(node: str, own: Answers, others: Dict[str, Answers]) -> List[str]:
+def nodes_served_instead(node: str, own: Answers, others: Dict[str, Answers]) -> List[str]:
     """The nodes that a next hop has served between two refusals of this one, and still serves."""
     return sorted(
         {
             name
             for route, one in own.items()
-            for name in callers(node, route, one.admission, others)
+            for name in requesters(node, route, one.admission, others)
             if name in one.after and others[name][route].admission > one.admission
         }
     )

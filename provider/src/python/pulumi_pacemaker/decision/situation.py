@@ -4,7 +4,7 @@ from typing import Dict, Iterable, List, NamedTuple
 
 from pulumi_pacemaker.decision.facts import Facts, Node
 from pulumi_pacemaker.decision.grades import Grade, Standing, combined, fails, implied_by
-from pulumi_pacemaker.decision.hops import witnesses, worse_routes
+from pulumi_pacemaker.decision.hops import nodes_served_instead, worse_routes
 from pulumi_pacemaker.decision.reach import grade_network
 from pulumi_pacemaker.decision.verdicts import Verdict
 
@@ -44,7 +44,7 @@ class Situation(NamedTuple):
 
     def served_instead(self) -> List[str]:
         """The nodes that prove that a next hop refuses this node for its own sake."""
-        return witnesses(self.facts.own.name, self.facts.own.hops, self.facts.hops_of_peers())
+        return nodes_served_instead(self.facts.own.name, self.facts.own.hops, self.facts.hops_of_peers())
 
     def refusal(self) -> Standing:
         """Such a node still takes mail and keeps it, so it is better than one that fails."""

@@ -10,7 +10,7 @@ import subprocess
 from functools import partial
 from typing import List
 
-from pulumi_pacemaker.base.bounded import Step
+from pulumi_pacemaker.base.bounded import ChildCall
 from pulumi_pacemaker.intake.standalone import PRIVATE_LOG, environment_of, option_arguments, program_of
 from pulumi_pacemaker.postfix.configuration import Configuration, Service, with_helpers
 
@@ -22,11 +22,13 @@ def start_errors(service: Service, configuration: Configuration, folder: str, se
     """The fatal errors of the SMTP service, and of the daemons that it may wait for."""
     daemons = with_helpers(service, configuration.services)
     daemons += [one for one in configuration.services if one.program in HELPERS]
-    steps = [Step(partial(last_words, one, folder), seconds) for one in daemons if folder and os.geteuid() == 0]
-    return [text for text in [step.result() for step in steps] if text.startswith("fatal") and text != EXPECTED_END]
+    calls = [
+        ChildCall(partial(fatal_error_of, one, folder), seconds) for one in daemons if folder and os.geteuid() == 0
+    ]
+    return [text for text in [call.result() for call in calls] if text.startswith("fatal") and text != EXPECTED_END]
 
 
-def last_words(service: Service, folder: str) -> str:
+def fatal_error_of(service: Service, folder: str) -> str:
     # The master tells a daemon of a process limit of one, and of none.
     limit = {"1": ["-l"], "0": ["-z"]}.get(service.columns[4], [])
     argv = [program_of(service), "-V", "-u", "-n", service.name, *limit, *option_arguments(service, PRIVATE_LOG)]

@@ -12,7 +12,9 @@ from pulumi_pacemaker.intake.daemons import start_errors
 from pulumi_pacemaker.intake.load import BUSY
 from pulumi_pacemaker.intake.parts import Defect, Inspection, time_left
 from pulumi_pacemaker.intake.plan import Plan
+from pulumi_pacemaker.intake.port_session import PortSession, dialogue_defect
 from pulumi_pacemaker.intake.replies import blamed, named_in
+from pulumi_pacemaker.intake.request import Request, Result
 from pulumi_pacemaker.intake.silence import is_suspended, looks_stuck
 from pulumi_pacemaker.intake.standalone import (
     RATE_LIMITS,
@@ -21,7 +23,6 @@ from pulumi_pacemaker.intake.standalone import (
     without_queue_file,
     without_site_policy,
 )
-from pulumi_pacemaker.intake.visit import Request, Result, Visit, dialogue_defect
 from pulumi_pacemaker.postfix.configuration import Service, seconds_of
 from pulumi_pacemaker.postfix.needs import named_files, port_of
 
@@ -40,21 +41,21 @@ def delayed_by(defects: List[Defect]) -> Result:
 
 
 class Dialogues:
-    def __init__(self, request: Request, plan: Plan, inspection: Inspection, visits: List[float]) -> None:
+    def __init__(self, request: Request, plan: Plan, inspection: Inspection, session_times: List[float]) -> None:
         self.request = request
         self.plan = plan
         self.inspection = inspection
-        self.visits = visits
+        self.session_times = session_times
         self.deadline = inspection.began + DIALOGUE_SECONDS
 
-    def hold(self, service: Service) -> Result:
+    def test(self, service: Service) -> Result:
         """The port is visited last, because a fault that shows there is logged, and may be mailed to the postmaster."""
         is_stuck = service is self.plan.services[0] and looks_stuck(port_of(service))
         if is_stuck and self.request.is_repeated and is_suspended(port_of(service)):
             return {"outcome": "suspended"}
-        visited = self.visit(service, sends_envelope=False) if is_stuck else None
-        if visited and visited["outcome"] in FAILURES:
-            return visited
+        at_port = self.ask_at_port(service, sends_envelope=False) if is_stuck else None
+        if at_port and at_port["outcome"] in FAILURES:
+            return at_port
         result: Result = {"outcome": "answered"}
         is_stand_alone = self.request.needs_mail and can_start(self.plan.receiver_of(service))
         # A session at the port passes permit_mynetworks, so it cannot speak for the parts behind that.
@@ -70,24 +71,26 @@ class Dialogues:
         if result["outcome"] in FAILURES or service is not self.plan.services[0]:
             return result
         # A session at the port would only wait for the busy server too, and keep an smtpd from the clients.
-        if (sends_envelope or not visited) and not is_busy and self.is_visit_due(service, is_stand_alone):
-            visited = self.visit(service, sends_envelope)
-        visited = visited or result
-        return {**visited, "defects": list(dict.fromkeys(visited.get("defects", []) + result.get("defects", [])))}
+        if (sends_envelope or not at_port) and not is_busy and self.is_session_due(service, is_stand_alone):
+            at_port = self.ask_at_port(service, sends_envelope)
+        at_port = at_port or result
+        return {**at_port, "defects": list(dict.fromkeys(at_port.get("defects", []) + result.get("defects", [])))}
 
     def queue_defects(self) -> List[Defect]:
         """cleanup tries without end to create a queue file, so each dialogue would leave a process behind."""
         return self.inspection.only("queue").refusing()
 
-    def is_visit_due(self, service: Service, is_stand_alone: bool) -> bool:
+    def is_session_due(self, service: Service, is_stand_alone: bool) -> bool:
         # The kernel shows the clients that wait for an smtpd, but not those that postscreen holds.
         is_routine = is_stand_alone and service.program == "smtpd" and not self.request.is_thorough
-        return self.request.is_retry or (not is_routine and is_within_rate(self.plan.receiver_of(service), self.visits))
+        return self.request.is_retry or (
+            not is_routine and is_within_rate(self.plan.receiver_of(service), self.session_times)
+        )
 
-    def visit(self, service: Service, sends_envelope: bool) -> Result:
-        self.visits.append(time.monotonic())
+    def ask_at_port(self, service: Service, sends_envelope: bool) -> Result:
+        self.session_times.append(time.monotonic())
         accept_seconds = time_left(self.request.accept_seconds, self.inspection.began)
-        result = Visit(service, self.request, self.inspection, sends_envelope, accept_seconds).judge()
+        result = PortSession(service, self.request, self.inspection, sends_envelope, accept_seconds).judge()
         if result["outcome"] not in FAILURES or result["outcome"] == "suspended":
             return result
         causes = self.inspection.refusing() or self.configuration_errors(self.start_errors(service))
@@ -104,12 +107,12 @@ class Dialogues:
     def ask_stand_alone(self, service: Service) -> Result:
         asked = without_queue_file(service) if self.request.is_quiet else service
         dialogue = StandAloneDialogue(asked, self.plan.folder, self.inspection, self.deadline)
-        dialogue.hold()
+        dialogue.run_with_smtpd()
         # A site may refuse our client, for example for its reserved address, before it meets what real clients do.
         lenient = without_site_policy(asked)
         if dialogue.is_stopped_by_policy and not dialogue.faults and lenient is not asked:
             dialogue = StandAloneDialogue(lenient, self.plan.folder, self.inspection, self.deadline)
-            dialogue.hold()
+            dialogue.run_with_smtpd()
         if dialogue.faults:
             return self.judge_fault(service, dialogue)
         if self.request.is_thorough:
@@ -128,12 +131,12 @@ class Dialogues:
         """Returns None if the dialogue passes."""
         content = ContentDialogue(variant, self.plan.folder, self.inspection, self.deadline)
         if content.may_go_on():
-            content.hold()
+            content.run_with_smtpd()
         return self.judge_fault(service, content) if content.faults else None
 
     def ask_without_servers(self, service: Service) -> Optional[Result]:
         """Returns a failure or None. Sessions that wait for a hung daemon of Postfix keep a server's workers too."""
-        others = Dialogues(self.request, self.plan, self.inspection.anew(has_workers=False), self.visits)
+        others = Dialogues(self.request, self.plan, self.inspection.anew(has_workers=False), self.session_times)
         result = others.ask_about_content(service, content_service(service))
         return result if result and result["outcome"] in FAILURES else None
 
@@ -188,9 +191,9 @@ def fatal(complaints: List[str]) -> List[str]:
     return [one for one in complaints if one.startswith("fatal")]
 
 
-def is_within_rate(service: Service, visits: List[float]) -> bool:
+def is_within_rate(service: Service, session_times: List[float]) -> bool:
     """Whether one more session from the loopback address stays well below each of Postfix's limits for a client."""
     limits = [int(value) for value in (service.settings.get(name, "") for name in RATE_LIMITS) if value.isdigit()]
     unit = seconds_of(service.settings["anvil_rate_time_unit"], 60)
-    sessions = sum(time.monotonic() - moment <= unit + 1 for moment in visits)
+    sessions = sum(time.monotonic() - moment <= unit + 1 for moment in session_times)
     return all(sessions < max(1, limit // 5) for limit in limits if limit > 0)

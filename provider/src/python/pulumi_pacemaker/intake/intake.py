@@ -10,20 +10,21 @@ from typing import List
 from pulumi_pacemaker.intake.dialogues import FAILURES, Dialogues, refusing
 from pulumi_pacemaker.intake.parts import Defect, Inspection
 from pulumi_pacemaker.intake.plan import Plan
+from pulumi_pacemaker.intake.port_session import PortSession
 from pulumi_pacemaker.intake.ports import closed_port, is_open
-from pulumi_pacemaker.intake.visit import Request, Result, Visit
+from pulumi_pacemaker.intake.request import Request, Result
 from pulumi_pacemaker.postfix.configuration import Service
 from pulumi_pacemaker.postfix.needs import port_of
 
 
-class Examination:
-    def __init__(self, request: Request, plan: Plan, began: float, visits: List[float]) -> None:
-        """The time limits count from `began`. `visits` has the times of our sessions at the port, and gets new ones."""
+class IntakeTest:
+    def __init__(self, request: Request, plan: Plan, began: float, session_times: List[float]) -> None:
+        """The time limits count from `began`. Each session at the port adds its time to `session_times`."""
         self.request = request
         self.plan = plan
         self.began = began
         self.inspection = Inspection(plan.parts, request.reply_seconds, began)
-        self.dialogues = Dialogues(request, plan, self.inspection, visits)
+        self.dialogues = Dialogues(request, plan, self.inspection, session_times)
 
     def result(self) -> Result:
         request, services = self.request, self.plan.services
@@ -32,7 +33,7 @@ class Examination:
         if request.role == "running":
             return self.judge_services()
         if request.role == "remote":
-            result = Visit(services[0], request, self.inspection, True, request.accept_seconds).judge()
+            result = PortSession(services[0], request, self.inspection, True, request.accept_seconds).judge()
             return {**result, "basis": "dialogue"} if result["outcome"] == "refusing" else result
         defects = self.inspection.defects_without_postfix()
         result = refusing("configuration", defects) if any(one.refuses for one in defects) else {"outcome": "ready"}
@@ -51,7 +52,7 @@ class Examination:
         return with_remarks(results[0], unloaded + [one for result in results[1:] for one in result.get("defects", [])])
 
     def judge(self, service: Service) -> Result:
-        return self.dialogues.hold(service)
+        return self.dialogues.test(service)
 
 
 def with_remarks(result: Result, remarks: List[Defect]) -> Result:

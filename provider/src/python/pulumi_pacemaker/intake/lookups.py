@@ -8,7 +8,7 @@ import tempfile
 from functools import partial
 from typing import List, Optional
 
-from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, Step
+from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, ChildCall
 from pulumi_pacemaker.base.limits import SCRATCH
 from pulumi_pacemaker.base.opening import Refused
 from pulumi_pacemaker.postfix.configuration import items
@@ -67,8 +67,8 @@ def test_database(table: str, origin: Origin, seconds: float) -> Optional[str]:
     if os.path.isabs(path) and not os.path.exists(path):
         return "missing"
     # The steps end before the caller's limit, so that a host which hangs does not hide one that has answered.
-    steps = [Step(partial(query, table, host, origin), 0.9 * seconds) for host in hosts_of(table) or [""]]
-    problems = [step.result() for step in steps]
+    calls = [ChildCall(partial(query, table, host, origin), 0.9 * seconds) for host in hosts_of(table) or [""]]
+    problems = [call.result() for call in calls]
     if None in problems:
         return DEGRADED if any(problems) else None
     return HUNG if HUNG in problems else str(problems[0])

@@ -12,11 +12,11 @@ from pulumi_pacemaker.base.findings import quotable
 from pulumi_pacemaker.base.owners import output_of
 from pulumi_pacemaker.intake.clients import Clients, is_within, read_recent_log
 from pulumi_pacemaker.intake.dialogues import FAILURES, refusing
-from pulumi_pacemaker.intake.intake import Examination, with_remarks
+from pulumi_pacemaker.intake.intake import IntakeTest, with_remarks
 from pulumi_pacemaker.intake.parts import Defect
 from pulumi_pacemaker.intake.plan import Plan, make_plan, plan_of_port
 from pulumi_pacemaker.intake.replies import blamed, failed_resolver, named_in
-from pulumi_pacemaker.intake.visit import Request, Result
+from pulumi_pacemaker.intake.request import Request, Result
 from pulumi_pacemaker.postfix.configuration import Service
 from pulumi_pacemaker.postfix.needs import port_of
 
@@ -25,7 +25,7 @@ TRAFFIC_SECONDS = 60
 POLL_SECONDS = 0.5
 
 
-class Review(Examination):
+class Review(IntakeTest):
     def __init__(self, request: Request, plan: Plan) -> None:
         super().__init__(request, plan, time.monotonic(), [])
 
@@ -33,7 +33,7 @@ class Review(Examination):
         self.inspection.start()
         self.log = read_recent_log(self.plan.configuration) if self.plan.folder else []
         offset = time.monotonic() - time.time()
-        self.dialogues.visits += [one + offset for one in self.clients_of(self.plan.services[0]).loopback_times]
+        self.dialogues.session_times += [one + offset for one in self.clients_of(self.plan.services[0]).loopback_times]
         result = super().judge_services()
         return result if result["outcome"] == "suspended" else with_remarks(result, self.inspection.defects())
 

@@ -5,7 +5,7 @@ import time
 from functools import partial
 from typing import Callable, Dict, List, NamedTuple, Optional, Tuple, Union
 
-from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, Step
+from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, ChildCall
 from pulumi_pacemaker.base.findings import quotable
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.base.owners import listeners_at, listeners_of_path, sockets_on, unit_of
@@ -80,7 +80,9 @@ def queue_part(settings: Dict[str, str]) -> Part:
 
 def table_part(table: str, origin: Origin, lists_recipients: bool) -> Part:
     def test(seconds: float) -> Optional[str]:
-        problem: Optional[str] = Step(partial(test_file_table, table, origin, lists_recipients), 0.9 * seconds).result()
+        problem: Optional[str] = ChildCall(
+            partial(test_file_table, table, origin, lists_recipients), 0.9 * seconds
+        ).result()
         # A large table takes long to load on a busy node.
         return None if problem == HUNG else problem
 
@@ -146,7 +148,7 @@ class Inspection:
         self.seconds = seconds
         self.began = began
         self.deadline = began + seconds
-        self.steps: Optional[List[Step]] = None
+        self.calls: Optional[List[ChildCall]] = None
         self.found: Optional[Dict[Defect, Part]] = None
 
     def only(self, kind: str) -> "Inspection":
@@ -159,18 +161,20 @@ class Inspection:
         return Inspection(parts, self.seconds, time.monotonic())
 
     def start(self) -> None:
-        if self.steps is None:
+        if self.calls is None:
             limit = time_left(self.seconds, self.began)
             self.deadline = time.monotonic() + limit
-            self.steps = [
-                Step(partial(part.test, limit), limit + (LISTING_SECONDS if part.kind in PARTS_WITH_WORKERS else 0))
+            self.calls = [
+                ChildCall(
+                    partial(part.test, limit), limit + (LISTING_SECONDS if part.kind in PARTS_WITH_WORKERS else 0)
+                )
                 for part in self.parts
             ]
 
     def results(self) -> Dict[Defect, Part]:
         self.start()
         if self.found is None:
-            problems = zip(self.parts, [step.result() for step in self.steps or []])
+            problems = zip(self.parts, [call.result() for call in self.calls or []])
             self.found = {self.defect_of(part, problem): part for part, problem in problems if problem}
         return self.found
 
@@ -194,7 +198,7 @@ class Inspection:
         return [
             defect
             for defect, part in self.results().items()
-            if defect.problem not in ("down", UNTESTED) or Step(part.is_local, self.seconds).result() is not True
+            if defect.problem not in ("down", UNTESTED) or ChildCall(part.is_local, self.seconds).result() is not True
         ]
 
     def explains_delay(self) -> bool:
@@ -203,7 +207,7 @@ class Inspection:
         return bool(optional or self.busy())
 
     def defect_of(self, part: Part, problem: str) -> Defect:
-        found = Step(part.find_unit, self.seconds).result() if part.find_unit and problem != UNTESTED else None
+        found = ChildCall(part.find_unit, self.seconds).result() if part.find_unit and problem != UNTESTED else None
         unit = None if found in (HUNG, UNTESTED) else found
         subject = f"the {part.kind} {unit} ({part.name})" if unit else f"the {part.kind} {part.name}"
         text = f"{subject} {PREDICATES[problem].format(seconds=self.seconds)}"

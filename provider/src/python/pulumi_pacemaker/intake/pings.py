@@ -42,7 +42,7 @@ class Exchange(NamedTuple):
     question: bytes
     # A pattern for a complete reply. What the server decides does not matter.
     reply: bytes
-    farewell: bytes = b""
+    closing: bytes = b""
 
 
 def exchange_with(server: Server) -> Exchange:
@@ -121,5 +121,5 @@ def replies(connection: socket.socket, exchange: Exchange) -> bool:
     except OSError:
         return False
     with contextlib.suppress(OSError):
-        connection.sendall(exchange.farewell)
+        connection.sendall(exchange.closing)
     return True

@@ -9,8 +9,8 @@ from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.intake.keys import demands_tls, key_files
 from pulumi_pacemaker.intake.parts import Part, certificate_part, queue_part, resolver_part, server_part, table_part
 from pulumi_pacemaker.intake.ports import is_open
+from pulumi_pacemaker.intake.request import Request
 from pulumi_pacemaker.intake.standalone import CLIENT_DOMAIN
-from pulumi_pacemaker.intake.visit import Request
 from pulumi_pacemaker.postfix.aliases import built_at_start
 from pulumi_pacemaker.postfix.configuration import (
     PARAMETERS,

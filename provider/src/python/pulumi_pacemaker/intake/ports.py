@@ -5,7 +5,7 @@ import socket
 
 from pulumi_pacemaker.base.backlog import listeners_on
 from pulumi_pacemaker.intake.parts import Defect
-from pulumi_pacemaker.intake.visit import is_local
+from pulumi_pacemaker.intake.port_session import is_local
 from pulumi_pacemaker.postfix.needs import packed
 
 # Only a socket that listens at all addresses takes a connection to this one.

@@ -153,7 +153,7 @@ class StandAloneDialogue(Session):
         # Whether a refusal by policy may have kept the dialogue from the restrictions that follow it.
         self.is_stopped_by_policy = False
 
-    def hold(self) -> None:
+    def run_with_smtpd(self) -> None:
         self.connection, theirs = socket.socketpair()
         argv, environment = command_of(self.service), environment_of(self.service, self.folder)
         with tempfile.TemporaryFile("a+b", dir=SCRATCH) as log:
@@ -176,7 +176,7 @@ class StandAloneDialogue(Session):
             refill_flow_tokens(self.service.settings["queue_directory"])
 
     def connect(self) -> None:
-        """`hold` has made the connection."""
+        """`run_with_smtpd` has made the connection."""
 
     def read_complaints(self) -> None:
         self.log.seek(0)

@@ -3,15 +3,15 @@
 import time
 from typing import Dict, Iterable
 
-from pulumi_pacemaker.network.allowance import Allowance
 from pulumi_pacemaker.network.attachment import holder_of
 from pulumi_pacemaker.network.frames import Port
 from pulumi_pacemaker.network.kernel import Tables
+from pulumi_pacemaker.network.rate_limit import RateLimit
 
 
 class Announcer:
-    def __init__(self, allowance: Allowance) -> None:
-        self.allowance = allowance
+    def __init__(self, rate_limit: RateLimit) -> None:
+        self.rate_limit = rate_limit
         self.ports: Dict[str, Port] = {}
         self.announced_at: Dict[str, float] = {}
 
@@ -19,10 +19,10 @@ class Announcer:
         """If the allowance has no room for all of them, the others come first the next time."""
         for address in sorted(addresses, key=lambda one: self.announced_at.get(one, 0)):
             link = tables.links.get(holder_of(tables, address))
-            if link and link.mac and self.allowance.room():
+            if link and link.mac and self.rate_limit.room():
                 if link.name not in self.ports or self.ports[link.name].link.number != link.number:
                     self.ports[link.name] = Port(link)
                 self.ports[link.name].link = link
                 self.ports[link.name].announce(address)
-                self.allowance.spend(1)
+                self.rate_limit.spend(1)
                 self.announced_at[address] = time.monotonic()

@@ -7,7 +7,6 @@ from collections import defaultdict
 from typing import DefaultDict, Dict, List, Set
 
 from pulumi_pacemaker.network import kernel
-from pulumi_pacemaker.network.allowance import Allowance
 from pulumi_pacemaker.network.attachment import (
     NO_LINK,
     Attachment,
@@ -19,11 +18,12 @@ from pulumi_pacemaker.network.attachment import (
     holder_of,
 )
 from pulumi_pacemaker.network.frames import Port
+from pulumi_pacemaker.network.rate_limit import RateLimit
 
 MOST_WITNESSES = 4
 
 
-class Hearing:
+class LinkProbe:
     """Remembers who answers on one interface."""
 
     def __init__(self, link: kernel.Link) -> None:
@@ -77,9 +77,9 @@ class Hearing:
 
 
 class Sensor:
-    def __init__(self, tables: kernel.Tables, allowance: Allowance, silent_rounds: int, gateway_rounds: int) -> None:
+    def __init__(self, tables: kernel.Tables, rate_limit: RateLimit, silent_rounds: int, gateway_rounds: int) -> None:
         self.tables = tables
-        self.allowance = allowance
+        self.rate_limit = rate_limit
         self.silent_rounds = silent_rounds
         self.gateway_rounds = gateway_rounds
         self.turn = 0
@@ -87,7 +87,7 @@ class Sensor:
         self.peers: List[Report] = []
         self.attachments: Report = {}
         self.histories: DefaultDict[str, History] = defaultdict(History)
-        self.hearings: Dict[str, Hearing] = {}
+        self.probes: Dict[str, LinkProbe] = {}
 
     def peers_at(self, address: str) -> List[Attachment]:
         return [one[address] for one in self.peers if address in one]
@@ -104,53 +104,53 @@ class Sensor:
                 is_active = bool(holder_of(self.tables, address))
                 own = compare(self.tables, own, others, self.histories[address], bool(nic), is_active)
             self.attachments[address] = own
-        hearings, self.hearings = self.hearings, {}
+        probes, self.probes = self.probes, {}
         for link in filter(None, (self.tables.links.get(one.interface) for one in self.attachments.values())):
             if link.mac:
-                kept = hearings.get(link.name)
-                self.hearings[link.name] = kept if kept and kept.port.link.number == link.number else Hearing(link)
-                self.hearings[link.name].port.link = link
+                kept = probes.get(link.name)
+                self.probes[link.name] = kept if kept and kept.port.link.number == link.number else LinkProbe(link)
+                self.probes[link.name].port.link = link
 
     def next_round(self) -> None:
         """An interface for which the allowance has no room misses the round, and comes first in the next one."""
-        for name, hearing in sorted(self.hearings.items(), key=lambda one: one[1].turn):
+        for name, probe in sorted(self.probes.items(), key=lambda one: one[1].turn):
             here = {address: one for address, one in self.attachments.items() if one.interface == name}
             gateways = {gateway for one in here.values() for gateway in one.gateways}
-            if hearing.is_waiting:
-                hearing.end_round(gateways)
-            room = self.allowance.room() - self.allowance.reserved
+            if probe.is_waiting:
+                probe.end_round(gateways)
+            room = self.rate_limit.room() - self.rate_limit.reserved
             if room > 0:
-                self.turn = hearing.turn = self.turn + 1
+                self.turn = probe.turn = self.turn + 1
                 peers = [one for address in here for one in self.peers_at(address)]
-                hearing.begin_round(gateways, peers, self.scope.floating, room)
-                self.allowance.spend(len(hearing.asked))
+                probe.begin_round(gateways, peers, self.scope.floating, room)
+                self.rate_limit.spend(len(probe.asked))
             if any(one.fault in NO_LINK for one in here.values()):
                 # A switch may take half a minute to forward frames on a link that has come back.
-                hearing.has_heard = False
+                probe.has_heard = False
 
     def heard(self) -> object:
         """All that a round can change in the report."""
         return [
             (one.silence, dict(one.misses), one.has_heard, one.heard_gateways, one.witnesses, bool(one.asked))
-            for one in self.hearings.values()
+            for one in self.probes.values()
         ]
 
     def report(self) -> Report:
         return {address: self.with_frames(one) for address, one in self.attachments.items()}
 
     def with_frames(self, own: Attachment) -> Attachment:
-        hearing = self.hearings.get(own.interface)
-        if hearing is None or own.fault in NO_LINK:
+        probe = self.probes.get(own.interface)
+        if probe is None or own.fault in NO_LINK:
             return own._replace(is_untested=own.fault not in NO_LINK)
-        mute = [one for one in own.gateways if hearing.misses.get(one, 0) >= self.gateway_rounds]
+        mute = [one for one in own.gateways if probe.misses.get(one, 0) >= self.gateway_rounds]
         fault = "no-gateway" if mute and own.fault != "no-default-route" else own.fault
         return own._replace(
-            fault="silent" if hearing.silence >= self.silent_rounds else fault,
+            fault="silent" if probe.silence >= self.silent_rounds else fault,
             # A single lost frame is not worth a new report.
-            witnesses=hearing.witnesses if hearing.silence != 1 else [],
+            witnesses=probe.witnesses if probe.silence != 1 else [],
             mute=mute,
-            unheard=[one for one in own.gateways if one not in hearing.heard_gateways],
-            is_untested=not (hearing.asked and hearing.has_heard),
+            unheard=[one for one in own.gateways if one not in probe.heard_gateways],
+            is_untested=not (probe.asked and probe.has_heard),
         )
 
     def is_conclusive(self) -> bool:
@@ -158,7 +158,7 @@ class Sensor:
         return any(one.fault for one in self.report().values()) or all(map(self.is_proven, self.attachments.values()))
 
     def is_proven(self, own: Attachment) -> bool:
-        hearing = self.hearings.get(own.interface)
-        if hearing is None or not (hearing.asked or own.gateways):
+        probe = self.probes.get(own.interface)
+        if probe is None or not (probe.asked or own.gateways):
             return True
-        return hearing.has_heard and (not own.gateways or not hearing.heard_gateways.isdisjoint(own.gateways))
+        return probe.has_heard and (not own.gateways or not probe.heard_gateways.isdisjoint(own.gateways))

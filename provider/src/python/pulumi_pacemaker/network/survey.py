@@ -8,8 +8,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.network import claims, kernel
-from pulumi_pacemaker.network.allowance import Allowance
 from pulumi_pacemaker.network.attachment import NO_LINK, Scope, fields_of, holder_of, report_from
+from pulumi_pacemaker.network.rate_limit import RateLimit
 from pulumi_pacemaker.network.sensor import MOST_WITNESSES, Sensor
 
 # The wait for the answers of each round.
@@ -30,7 +30,7 @@ def listen(sensor: Sensor) -> None:
 def main() -> None:
     request = json.loads(sys.argv[1])
     scope = Scope(**request["scope"])
-    sensor = Sensor(kernel.read_tables(), Allowance(MOST_FRAMES), len(ROUND_SECONDS), len(ROUND_SECONDS))
+    sensor = Sensor(kernel.read_tables(), RateLimit(MOST_FRAMES), len(ROUND_SECONDS), len(ROUND_SECONDS))
     sensor.update(scope, [report_from(one) for one in request.get("peers", [])])
     report = sensor.attachments
     held = [ip for ip in report if holder_of(sensor.tables, ip)]

@@ -6,7 +6,7 @@ import pwd
 import re
 from typing import Dict, Iterator, List, Optional, Set, Tuple
 
-from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, Step
+from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, ChildCall
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.base.opening import NO_USERS, Users
 from pulumi_pacemaker.postfix.routing import MAX_NAMES, Routing, key_of
@@ -110,7 +110,7 @@ def look_up(names: List[str], routing: Routing) -> Dict[str, bool]:
     found = {name: True for name in names if name in listed}
     others = [name for name in names if name not in listed]
     if others:
-        answers = Step(lambda: "".join(str(int(has_account(name))) for name in others), scaled(2)).result()
+        answers = ChildCall(lambda: "".join(str(int(has_account(name))) for name in others), scaled(2)).result()
         if answers not in (HUNG, UNTESTED):
             found.update((name, answer == "1") for name, answer in zip(others, answers))
     return found

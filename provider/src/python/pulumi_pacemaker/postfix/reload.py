@@ -8,11 +8,17 @@ import os
 import signal
 import sys
 import time
-from typing import List, Optional, Set, Tuple
+from typing import Dict, List, Optional, Set, Tuple
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.owners import Process, all_processes, read_text
-from pulumi_pacemaker.postfix.configuration import label, port_number, read_configuration, read_despite_tables
+from pulumi_pacemaker.postfix.configuration import (
+    Configuration,
+    label,
+    port_number,
+    read_configuration,
+    read_despite_tables,
+)
 from pulumi_pacemaker.postfix.instance import setting
 from pulumi_pacemaker.postfix.master import master_of, may_signal_children
 
@@ -46,20 +52,35 @@ def end_processes(master: Process, kept: Set[Identity]) -> None:
                 os.kill(child.pid, signal.SIGTERM)
 
 
-def end_removed_services(folder: str, *copies: str) -> None:
-    """With a second folder, this only prints the services that its files would remove."""
+def restricted_master(folder: str) -> Optional[Process]:
+    """The running master, unless it may signal its children."""
     master = master_of(setting(folder, "queue_directory", Cache()))
-    if not master or may_signal_children(master):
-        return
-    present = {identity_of(one.name, one.type): label(one) for one in read_despite_tables(folder, []).services}
-    if copies:
-        kept = {identity_of(one.name, one.type) for one in read_configuration(folder, copies[0]).services}
+    return master if master and not may_signal_children(master) else None
+
+
+def labels_of(configuration: Configuration) -> Dict[Identity, str]:
+    return {identity_of(one.name, one.type): label(one) for one in configuration.services}
+
+
+def end_removed_services(folder: str) -> None:
+    master = restricted_master(folder)
+    if master:
+        kept = set(labels_of(read_despite_tables(folder, [])))
+        for _ in range(ROUNDS):
+            end_processes(master, kept)
+            time.sleep(ROUND_SECONDS)
+
+
+def print_removed_services(folder: str, copy: str) -> None:
+    """Prints the services whose processes would have to be ended if the copy replaced the folder."""
+    if restricted_master(folder):
+        present, kept = labels_of(read_despite_tables(folder, [])), labels_of(read_configuration(folder, copy))
         print(*(name for identity, name in present.items() if identity not in kept))
-        return
-    for _ in range(ROUNDS):
-        end_processes(master, set(present))
-        time.sleep(ROUND_SECONDS)
 
 
 def main() -> None:
-    end_removed_services(*sys.argv[1:])
+    folder, *copies = sys.argv[1:]
+    if copies:
+        print_removed_services(folder, copies[0])
+    else:
+        end_removed_services(folder)

@@ -103,19 +103,19 @@ class OldSessions:
         # kept back until smtpd has sent it. The transaction, which is recorded here, has then ended or not.
         self.withheld: Dict[Client, str] = {}
 
-    def look(self) -> Dict[Client, smtpd.Session]:
+    def read_sessions(self) -> Dict[Client, smtpd.Session]:
         return smtpd.sessions(sessions_of(self.daemons, self.ports), self.filters)
 
     def end(self, filters: Set[str]) -> None:
         """No daemon of the new configuration may be at work yet. A process stays until the sessions are gone."""
         self.filters = filters
-        self.open = self.look()
+        self.open = self.read_sessions()
         if not self.open:
             return
         self.sending = {client: one.connection.segments_sent for client, one in self.open.items() if is_owed_reply(one)}
         has_table = self.renew_table()
         await_rest([one for one in self.daemons if one.name == "smtpd"], REST_SECONDS)
-        self.open = self.look()
+        self.open = self.read_sessions()
         stuck = stuck_in_command([one.connection for one in self.open.values()], self.filters)
         self.withheld = {one: self.open[one].transaction for one in stuck if has_table and self.open[one].transaction}
         self.broken = stuck - set(self.withheld)
@@ -142,7 +142,7 @@ class OldSessions:
                 self.broken.add(client)
 
     def step(self) -> None:
-        self.open = self.look()
+        self.open = self.read_sessions()
         self.sending = {
             client: one.connection.segments_sent
             for client, one in self.open.items()

@@ -16,9 +16,9 @@ from pulumi_pacemaker.tasks.sockets import Client
 from pulumi_pacemaker.tasks.stack import Stack, ports
 
 # A look at all sessions costs more than a count of them.
-LOOK_SECONDS = 0.05
+POLL_SECONDS = 0.05
 # Before the pause, no client waits for the next look.
-UNHURRIED_LOOK_SECONDS = 0.2
+SLOW_POLL_SECONDS = 0.2
 # After the period, smtpd gets this time for the replies that it owes. A client sends a message twice without its reply.
 REPLY_SECONDS = 2
 # The time for the clients' answers to `resets.provoke`.
@@ -33,7 +33,7 @@ class Ending:
         self.unit = unit
         self.filters: Optional[Set[str]] = None
         self.progress: Dict[Client, Progress] = collections.defaultdict(Progress)
-        self.next_look = 0.0
+        self.next_poll = 0.0
         self.has_warned = False
 
     @contextlib.contextmanager
@@ -48,7 +48,7 @@ class Ending:
     def connections(self) -> List[sockets.Connection]:
         return sockets.connections(ports(), self.addresses)
 
-    def look(self) -> Dict[Client, smtpd.Session]:
+    def read_sessions(self) -> Dict[Client, smtpd.Session]:
         connections = self.connections()
         if connections and self.filters is None:
             folder = instance.folder_of(self.unit, Cache())
@@ -61,36 +61,36 @@ class Ending:
 
         Returns False if the planned stop is off meanwhile, as after a fault.
         """
-        deadline, next_question = time.monotonic() + NEW_SECONDS, time.monotonic() + pause.RENEWAL_SECONDS
+        deadline, next_stack_check = time.monotonic() + NEW_SECONDS, time.monotonic() + pause.RENEWAL_SECONDS
 
         def undecided() -> Set[object]:
             return {
                 (client, one.connection.bytes_received)
-                for client, one in self.look().items()
+                for client, one in self.read_sessions().items()
                 if is_settled(one) and not one.transaction and self.progress[client].seconds_until_idle(one) > 0
             }
 
         with self.tolerating_errors():
             watched = undecided()
             while watched and time.monotonic() < deadline:
-                if time.monotonic() >= next_question:
+                if time.monotonic() >= next_stack_check:
                     if not Stack().is_leaving_as_planned():
                         return False
-                    next_question = time.monotonic() + pause.RENEWAL_SECONDS
-                time.sleep(UNHURRIED_LOOK_SECONDS)
+                    next_stack_check = time.monotonic() + pause.RENEWAL_SECONDS
+                time.sleep(SLOW_POLL_SECONDS)
                 watched &= undecided()
         return True
 
     def end_unneeded(self, sessions: pause.Sessions) -> None:
         """Takes each session a step towards its end, if it is outside of a transaction or is being reused."""
-        if time.monotonic() < self.next_look:
+        if time.monotonic() < self.next_poll:
             return
         marks = sessions.marks
         found: Dict[Client, smtpd.Session] = {}
         steps: Dict[Client, Step] = {}
         served: Set[Client] = set()
         with self.tolerating_errors():
-            found = {client: one for client, one in self.look().items() if client not in sessions.gone()}
+            found = {client: one for client, one in self.read_sessions().items() if client not in sessions.gone()}
             steps = {
                 client: self.progress[client].next_step(one, client in marks.held, sessions.is_resetting)
                 for client, one in found.items()
@@ -103,7 +103,7 @@ class Ending:
             sessions.mark(marks._replace(held=held, served=marks.served | served))
             self.reset(sessions, [found[client].connection for client, step in steps.items() if step is Step.RESET])
         # A new hold delays its client, so it is confirmed or lifted at once.
-        self.next_look = time.monotonic() + (0 if sessions.marks.held - marks.held else LOOK_SECONDS)
+        self.next_poll = time.monotonic() + (0 if sessions.marks.held - marks.held else POLL_SECONDS)
 
     def end_all(self, sessions: pause.Sessions) -> None:
         """A client that waits for a reply sends nothing, so it would never learn that the address has left."""
@@ -118,10 +118,10 @@ class Ending:
         if clients:
             sessions.mark(sessions.marks._replace(held=clients))
         while clients and time.monotonic() < deadline:
-            found = [(client, one) for client, one in self.look().items() if client in clients]
+            found = [(client, one) for client, one in self.read_sessions().items() if client in clients]
             if not [client for client, one in found if not self.progress[client].has_stayed_settled(one)]:
                 return
-            time.sleep(LOOK_SECONDS)
+            time.sleep(POLL_SECONDS)
 
     def reset(self, sessions: pause.Sessions, connections: List[sockets.Connection]) -> None:
         if not connections:
@@ -136,5 +136,5 @@ class Ending:
             resets.provoke(one)
         deadline = time.monotonic() + ANSWER_SECONDS
         while any(one.client not in sessions.ended for one in left) and time.monotonic() < deadline:
-            time.sleep(LOOK_SECONDS)
+            time.sleep(POLL_SECONDS)
             sessions.end_reused()

@@ -89,7 +89,7 @@ class Deliveries:
     def __init__(self, queue: str, deadline: float) -> None:
         self.queue = queue
         self.deadline = deadline
-        self.looked = time.monotonic() - PACE_SECONDS
+        self.sampled_at = time.monotonic() - PACE_SECONDS
         self.sending: Set[str] = set()
         self.waiting: Set[str] = set()
 
@@ -98,14 +98,14 @@ class Deliveries:
         # One pass can miss a message that a content filter is handing back.
         ids = {os.path.basename(one.path) for one in queued.messages(self.queue, *queued.FLOWING, *queued.FLOWING)}
         now = time.monotonic()
-        if not ids or now < self.looked + PACE_SECONDS:
+        if not ids or now < self.sampled_at + PACE_SECONDS:
             return bool(ids)
         sending = ids & in_transfer()
         if sending & self.sending:
             return True
         left = len(self.waiting & (ids - sending))
-        pace = (len(self.waiting) - left) / (now - self.looked)
-        self.looked, self.sending, self.waiting = now, sending, ids - sending
+        pace = (len(self.waiting) - left) / (now - self.sampled_at)
+        self.sampled_at, self.sending, self.waiting = now, sending, ids - sending
         return left <= pace * (self.deadline - now)
 
 

@@ -10,7 +10,7 @@ from pulumi_pacemaker.trial import sandbox
 from pulumi_pacemaker.trial.expectations import judge_expectations, read_expectations
 from pulumi_pacemaker.trial.harms import Policy, name_of_harm
 from pulumi_pacemaker.trial.questions import Questions, networks_of
-from pulumi_pacemaker.trial.relaying import Opening, added_openings, find_openings
+from pulumi_pacemaker.trial.relaying import OpenRelay, added_open_relays, find_open_relays
 from pulumi_pacemaker.trial.running import ask_present_files
 from pulumi_pacemaker.trial.throwaway import ThrowawayPostfix
 
@@ -24,7 +24,7 @@ class PolicyTrial:
         self.expectations = read_expectations(paths[0]) if paths else []
         values = {value for service in configuration.services for value in service.settings.values()}
         self.tables_of_others = [path for path in policy.pathsOfOthers if any(f":{path}" in one for one in values)]
-        self.find_old_openings = sandbox.on_demand(lambda: ask_present_files(folder, find_openings))
+        self.find_old_open_relays = sandbox.on_demand(lambda: ask_present_files(folder, find_open_relays))
 
     def prepare(self, postfix: ThrowawayPostfix) -> Callable[[], List[Finding]]:
         """Call it before Postfix starts, and the returned function while it runs."""
@@ -35,7 +35,7 @@ class PolicyTrial:
         def ask() -> List[Finding]:
             findings: List[Finding] = []
             try:
-                findings += self.judge_openings(find_openings(questions))
+                findings += self.judge_open_relays(find_open_relays(questions))
                 findings += map(self.with_tables_of_others, judge_expectations(questions, self.expectations))
             except ChildProcessError as error:
                 findings.append(Finding("incomplete", "", [f"{OWN_WORDS}The policy was not tried, because {error}."]))
@@ -48,13 +48,13 @@ class PolicyTrial:
         lines = [f"{OWN_WORDS}Another resource installs the table {path}" for path in self.tables_of_others]
         return finding._replace(lines=finding.lines + lines)
 
-    def judge_openings(self, openings: List[Opening]) -> List[Finding]:
-        if openings:
+    def judge_open_relays(self, open_relays: List[OpenRelay]) -> List[Finding]:
+        if open_relays:
             # A Postfix that does not work relays for nobody.
             with contextlib.suppress(OSError):
-                openings = added_openings(openings, self.find_old_openings(None))
-        if not openings:
+                open_relays = added_open_relays(open_relays, self.find_old_open_relays(None))
+        if not open_relays:
             return []
-        particulars = [os.fsencode(text) for one in openings for text in (one.service, *one.envelope, *one.rules)]
+        particulars = [os.fsencode(text) for one in open_relays for text in (one.service, *one.envelope, *one.rules)]
         name = name_of_harm("open-relay", particulars)
-        return [Finding("open-relay", name, [OWN_WORDS + one.describe() for one in openings])]
+        return [Finding("open-relay", name, [OWN_WORDS + one.describe() for one in open_relays])]

@@ -19,7 +19,7 @@ RULES = ("relay_domains", "smtpd_recipient_restrictions", "smtpd_relay_restricti
 MOST_SENDER_BYTES = 1 << 20
 
 
-class Opening(NamedTuple):
+class OpenRelay(NamedTuple):
     service: str
     envelope: Envelope
     reply: str
@@ -57,11 +57,11 @@ def forged_senders(smtpd: Service) -> Iterator[str]:
             yield (permitted.group(1) or "someone@") + permitted.group(2)
 
 
-def find_openings(questions: Questions) -> List[Opening]:
+def find_open_relays(questions: Questions) -> List[OpenRelay]:
     questions.start(has_databases=False)
     settings = questions.configuration.settings
     versions = [4] * has_ipv4(settings) + [6] * (items(settings["inet_protocols"]) != ["ipv4"])
-    openings = []
+    open_relays = []
     for listener in questions.listeners:
         smtpd = listener.twin
         if not listener.is_public or smtpd.settings["smtpd_tls_req_ccert"].lower() == "yes":
@@ -73,11 +73,11 @@ def find_openings(questions: Questions) -> List[Opening]:
         for envelope in envelopes:
             answer = questions.ask(listener, envelope)
             if answer.is_accepted():
-                openings.append(Opening(label(listener.service), envelope, answer.reply, rules))
-    return openings
+                open_relays.append(OpenRelay(label(listener.service), envelope, answer.reply, rules))
+    return open_relays
 
 
-def added_openings(new: List[Opening], old: List[Opening]) -> List[Opening]:
+def added_open_relays(new: List[OpenRelay], old: List[OpenRelay]) -> List[OpenRelay]:
     """A service that relays for a client with any sender does so with each one."""
     known = {(one.service, one.envelope) for one in old}
     added = [one for one in new if (one.service, one.envelope) not in known]

@@ -30,11 +30,11 @@ def report(question: str, service: str, folder: str) -> Dict[str, object]:
         raise PermissionError("that needs root")
     # These take most of the time, and a node without expectations does not need them.
     from pulumi_pacemaker.trial.expectations import judge_expectations, read_expectations
-    from pulumi_pacemaker.trial.relaying import find_openings
+    from pulumi_pacemaker.trial.relaying import find_open_relays
     from pulumi_pacemaker.trial.running import ask_present_files
 
     if question == "relaying":
-        return {"faults": [one.describe() for one in ask_present_files(folder, find_openings)]}
+        return {"faults": [one.describe() for one in ask_present_files(folder, find_open_relays)]}
     stated = [one for path in paths for one in read_expectations(path)]
     found = ask_present_files(folder, lambda one: judge_expectations(one, stated), any(one.nextHop for one in stated))
     return {"faults": [f"{one.subject}, but {one.lines[0][1:]}" for one in found if one.kind == "broken-expectation"]}

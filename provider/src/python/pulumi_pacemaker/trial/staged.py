@@ -38,10 +38,10 @@ from pulumi_pacemaker.trial.hops import begin_hop_trial
 from pulumi_pacemaker.trial.jail import judge_jails, services_in_empty_jail
 from pulumi_pacemaker.trial.policy import PolicyTrial
 from pulumi_pacemaker.trial.recipients import judge_recipients
+from pulumi_pacemaker.trial.servers import Expectation, judge_servers
 from pulumi_pacemaker.trial.start import begin_start_trial
 from pulumi_pacemaker.trial.throwaway import ThrowawayPostfix, is_fatal
 from pulumi_pacemaker.trial.transports import MAX_TABLE_BYTES, judge_transports, missing_transports
-from pulumi_pacemaker.trial.verdict import Expectation, judge_servers
 
 # The wait for servers comes before this. node.py ends the whole command after 130 s, which it also scales.
 TRIAL_SECONDS = scaled(50)

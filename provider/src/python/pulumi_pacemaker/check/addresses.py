@@ -15,7 +15,7 @@ def attribute_of(check: str) -> str:
     return f"{check}_network"
 
 
-class Brief(NamedTuple):
+class AddressStatus(NamedTuple):
     scope: Scope
     # The id of the resource of each tested address.
     ids: Dict[str, str]
@@ -31,7 +31,7 @@ class Brief(NamedTuple):
         return {node: report_from(json.loads(text)) for node, text in self.published.items()}
 
 
-def read_brief(status: cluster.Status, check: str, service: str, node: str) -> Brief:
+def read_address_status(status: cluster.Status, check: str, service: str, node: str) -> AddressStatus:
     primitives = [(one.get("type", ""), cluster.options_of(one)) for one in status.cib.iter("primitive")]
     # An interface that a resource creates exists on the active node only.
     created = {
@@ -50,7 +50,7 @@ def read_brief(status: cluster.Status, check: str, service: str, node: str) -> B
     routes = [options.get("destination", "") for kind, options in primitives if kind == "Route"]
     attributes = {one: status.attributes(one) for one in sorted(status.online)}
     working = {one: values for one, values in attributes.items() if one == node or not values.get(f"{check}_broken")}
-    return Brief(
+    return AddressStatus(
         Scope(nics, floating, routes),
         ids,
         {one: values[attribute_of(check)] for one, values in working.items() if values.get(attribute_of(check))},

@@ -1,4 +1,4 @@
-"""When a holder steps aside. tests/cluster/postfix/sickNodes.test.ts has the real faults."""
+"""When a hung node leaves the cluster. tests/cluster/postfix/sickNodes.test.ts has the real faults."""
 
 import signal
 from concurrent.futures import Future
@@ -8,26 +8,26 @@ from typing import List
 import pytest
 
 from pulumi_pacemaker.base import children
-from pulumi_pacemaker.check import sickness
+from pulumi_pacemaker.check import hung_node
 
 
 class Node:
     def __init__(self, monkeypatch, folder):
         self.now, self.hangs, self.blocked = 0.0, True, []
         self.events: List[object] = []
-        self.sickness = sickness.Sickness(folder / "aside")
+        self.guard = hung_node.HungNodeGuard(folder / "aside")
         monkeypatch.setattr(children, "time", SimpleNamespace(monotonic=lambda: self.now))
         monkeypatch.setattr(children.Children, "start", lambda _, work, seconds: self.start(work))
-        monkeypatch.setattr(sickness, "log", lambda *_: None)
-        monkeypatch.setattr(sickness, "signal_corosync", self.events.append)
-        monkeypatch.setattr(sickness, "remove_addresses", self.events.extend)
+        monkeypatch.setattr(hung_node, "log", lambda *_: None)
+        monkeypatch.setattr(hung_node, "signal_corosync", self.events.append)
+        monkeypatch.setattr(hung_node, "remove_addresses", self.events.extend)
 
     def start(self, work):
         future: Future[object] = Future()
-        if work is sickness.await_machine and self.hangs:
+        if work is hung_node.await_machine and self.hangs:
             self.blocked.append(future)
         else:
-            future.set_result(work is sickness.await_machine or work())
+            future.set_result(work is hung_node.await_machine or work())
         return future
 
     def recover(self):
@@ -37,10 +37,10 @@ class Node:
     def run(self, seconds, takes_mail=False, taken=()):
         for _ in range(4 * seconds):
             self.now += 0.25
-            if self.sickness.is_aside:
-                self.sickness.stay_aside(list(taken))
+            if self.guard.is_isolated:
+                self.guard.stay_isolated(list(taken))
             else:
-                self.sickness.watch(lambda: takes_mail, self.now)
+                self.guard.watch(lambda: takes_mail, self.now)
         return self.events
 
 
@@ -51,10 +51,10 @@ def node(monkeypatch, tmp_path):
 
 def test_a_sick_holder_leaves_the_cluster_keeps_its_address_until_it_is_taken_and_returns(node):
     assert node.run(60) == [signal.SIGSTOP]
-    assert (node.sickness.marker.exists(), len(node.blocked)) == (True, 1)
+    assert (node.guard.marker.exists(), len(node.blocked)) == (True, 1)
     assert node.run(1, taken=["the address"]) == [signal.SIGSTOP, "the address"]
     node.recover()
-    assert (node.run(60)[2:], node.sickness.marker.exists()) == ([signal.SIGCONT], False)
+    assert (node.run(60)[2:], node.guard.marker.exists()) == ([signal.SIGCONT], False)
 
 
 def test_a_short_freeze_moves_nothing(node):

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Callable, List
 
 from pulumi_pacemaker.base import log as system_log
-from pulumi_pacemaker.base.children import Children, Errand
+from pulumi_pacemaker.base.children import BackgroundJob, Children
 from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.base.owners import all_processes
 from pulumi_pacemaker.network import kernel
@@ -24,7 +24,7 @@ from pulumi_pacemaker.pacemaker.daemons import is_daemon
 # The pause between two runs of each test.
 PAUSE_SECONDS = 1
 # A freeze for a backup that ends within this time moves nothing.
-SICK_SECONDS = 8
+HUNG_SECONDS = 8
 # The test of the machine waits for the end of a fault, so that only one process is ever blocked.
 LONGEST_TEST_SECONDS = 86400
 FOLDERS = ("/var/lib/pacemaker", "/var/log/pacemaker")
@@ -55,36 +55,36 @@ def remove_addresses(addresses: List[str]) -> None:
             kernel.delete_address(tables.links[holder_of(tables, address)], address)
 
 
-class Sickness:
+class HungNodeGuard:
     def __init__(self, marker: Path) -> None:
         """`marker` exists while corosync is stopped, so that systemd lets it go on if the daemon ends."""
         self.marker = marker
-        self.is_aside = False
-        self.machine = Errand(Children(), LONGEST_TEST_SECONDS)
-        self.intake = Errand(Children(), SICK_SECONDS / 2)
-        self.removal = Errand(Children(), 30)
+        self.is_isolated = False
+        self.machine = BackgroundJob(Children(), LONGEST_TEST_SECONDS)
+        self.intake = BackgroundJob(Children(), HUNG_SECONDS / 2)
+        self.removal = BackgroundJob(Children(), 30)
         self.has_failed = False
 
     def watch(self, takes_mail: Callable[[], bool], now: float) -> None:
         """Is called while the check is in doubt about a holder that another node could replace."""
         self.machine.repeat(await_machine, PAUSE_SECONDS)
         outcome = self.intake.result()
-        if not self.machine.is_running or self.machine.began > now - SICK_SECONDS / 4:
+        if not self.machine.is_running or self.machine.began > now - HUNG_SECONDS / 4:
             self.intake.discard()
             self.has_failed = False
             return
         self.has_failed = self.has_failed if outcome is None else outcome is not True
         self.intake.repeat(takes_mail, PAUSE_SECONDS)
-        if self.has_failed and now >= self.machine.began + SICK_SECONDS:
+        if self.has_failed and now >= self.machine.began + HUNG_SECONDS:
             log(syslog.LOG_ERR, "stopping corosync: this node takes no mail, and its disk or its log hangs")
             self.marker.touch()
-            self.is_aside = True
+            self.is_isolated = True
             signal_corosync(signal.SIGSTOP)
 
-    def stay_aside(self, taken_addresses: List[str]) -> None:
+    def stay_isolated(self, taken_addresses: List[str]) -> None:
         """Takes the addresses that this node still has although another one announces them."""
         if not self.machine.is_running:
-            self.is_aside = self.has_failed = False
+            self.is_isolated = self.has_failed = False
             signal_corosync(signal.SIGCONT)
             with contextlib.suppress(FileNotFoundError):
                 self.marker.unlink()

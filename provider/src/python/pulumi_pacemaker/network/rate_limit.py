@@ -12,7 +12,7 @@ from typing import Deque
 MOST_FRAMES = 9
 
 
-class Allowance:
+class RateLimit:
     def __init__(self, frames: int = MOST_FRAMES) -> None:
         self.times: Deque[float] = deque([-math.inf] * frames, frames)
         # How many frames the test of the network must leave to the gate.

@@ -16,7 +16,7 @@ ENDED_SECONDS = 1
 CLIENT_SECONDS = 60
 
 
-class Suspicion:
+class PassiveCheck:
     def __init__(self, port: int, greeting_seconds: float) -> None:
         self.port = port
         self.greeting_seconds = greeting_seconds
@@ -29,7 +29,7 @@ class Suspicion:
         """PassiveOpens, the number of connections that the kernel has established for any server."""
         return bytes(re.findall(rb"Tcp:(?: -?\d+){5} (\d+)", os.pread(self.counters, 8192, 0))[0])
 
-    def overlook_connections(self) -> None:
+    def ignore_past_connections(self) -> None:
         """The connections since the last look were the check's own, or are found by `has_waiting_clients`."""
         self.connections, self.has_waiting_clients = self.count_connections(), True
 

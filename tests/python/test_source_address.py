@@ -6,7 +6,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from pulumi_pacemaker.check import sending
+from pulumi_pacemaker.check import source_address
 from pulumi_pacemaker.check.notes import Notes
 from pulumi_pacemaker.network import sources
 from pulumi_pacemaker.network.sources import Entry, Interfaces
@@ -52,7 +52,7 @@ def test_a_missing_own_address_is_kept_until_it_has_been_absent_for_long_with_a_
 
     def at(seconds, entries, with_carrier):
         monkeypatch.setattr(time, "monotonic", lambda: seconds)
-        return sending.remember_own(notes, Interfaces(entries, with_carrier), [HELD.ip]).get(HELD.ip)
+        return source_address.remember_own(notes, Interfaces(entries, with_carrier), [HELD.ip]).get(HELD.ip)
 
     assert at(0, [OWN, HELD], ["eth1"]) == OWN.cidr()
     assert at(1000, [HELD], []) == OWN.cidr()
@@ -74,7 +74,7 @@ def test_a_missing_own_address_is_kept_until_it_has_been_absent_for_long_with_a_
 def test_a_resource_can_choose_the_floating_address(agent, options, is_chosen):
     pairs = "".join(f'<nvpair name="{name}" value="{value}"/>' for name, value in options.items())
     cib = f'<cib><primitive type="{agent}"><instance_attributes>{pairs}</instance_attributes></primitive></cib>'
-    assert (HELD6.ip in sending.chosen_sources(ElementTree.fromstring(cib))) == is_chosen
+    assert (HELD6.ip in source_address.chosen_sources(ElementTree.fromstring(cib))) == is_chosen
 
 
 def test_the_parity_of_a_port_tells_a_bound_socket_from_an_unbound_one():

@@ -53,7 +53,7 @@ def frame_of(packet: bytes, address: bytes) -> Frame:
     return Frame(mac, is_target and packet[0] == SOLICITATION, is_answer, is_claim and not is_answer)
 
 
-class Lookout:
+class AddressListener:
     def __init__(self, link: Link, address: str) -> None:
         self.port = Port(link, (SOLICITATION, ADVERTISEMENT))
         self.address = address

@@ -12,12 +12,12 @@ from wire import (
     GATEWAY_MAC,
     GREATER_MAC,
     LINK,
-    ORDERS,
     OWN,
     OWN_MAC,
     PEER,
     SECOND,
     SMALLER_MAC,
+    SNAPSHOT,
     Wire,
     announcement,
     answer,
@@ -25,18 +25,18 @@ from wire import (
     request,
 )
 
-from pulumi_pacemaker.check.sights import Pace, Sights
+from pulumi_pacemaker.check.gate_sensor import GateSensor, ProbeRate
 from pulumi_pacemaker.decision.gate import Rival
 from pulumi_pacemaker.network import kernel
 from pulumi_pacemaker.network.announcer import Announcer
 from pulumi_pacemaker.network.frames import packed
-from pulumi_pacemaker.network.lookout import Frame, Lookout, frame_of
+from pulumi_pacemaker.network.listener import AddressListener, Frame, frame_of
 
 MAC, ADDRESS6 = GREATER_MAC, "2001:db8::25"
 TARGET6, OTHER6 = "20010db8000000000000000000000025", "20010db8000000000000000000000001"
 REQUEST, ANSWER = Frame(MAC, is_request=True), Frame(MAC, is_answer=True)
 ANNOUNCEMENT, OTHER = Frame(MAC, is_announcement=True), Frame(MAC)
-PACE, PATIENCE, NOW = Pace(1, 2, 4), 6, 100
+RATE, PATIENCE, NOW = ProbeRate(1, 2, 4), 6, 100
 
 
 @pytest.fixture
@@ -81,22 +81,22 @@ def test_a_packet_of_neighbour_discovery(packet, expected):
 
 @pytest.mark.parametrize("address", [ADDRESS, ADDRESS6])
 def test_another_node_understands_the_requests_and_announcements_of_this_one(wire, address):
-    lookout = Lookout(LINK._replace(mac=MAC), address)
-    lookout.ask([], [address])
-    lookout.port.announce(address)
+    listener = AddressListener(LINK._replace(mac=MAC), address)
+    listener.ask([], [address])
+    listener.port.announce(address)
     assert [frame_of(one, packed(address)) for one in wire.sent] == [REQUEST, ANNOUNCEMENT]
 
 
-def test_the_lookout_joins_the_group_to_which_the_requests_for_an_ipv6_address_go(wire):
-    Lookout(LINK, ADDRESS6)
+def test_the_listener_joins_the_group_to_which_the_requests_for_an_ipv6_address_go(wire):
+    AddressListener(LINK, ADDRESS6)
     assert [one[:16] for one in wire.options] == [packed("ff02::1:ff00:25")]
 
 
 def test_own_and_short_packets_are_no_sign_of_life(wire):
-    lookout = Lookout(LINK, ADDRESS)
+    listener = AddressListener(LINK, ADDRESS)
     wire.waiting += [announcement(OWN_MAC), announcement(MAC)[:23]]
-    lookout.listen({OWN_MAC}, NOW)
-    assert (lookout.has_heard, lookout.claimant) == (False, None)
+    listener.listen({OWN_MAC}, NOW)
+    assert (listener.has_heard, listener.claimant) == (False, None)
 
 
 def test_each_machine_that_has_answered_is_one_neighbour(monkeypatch):
@@ -117,25 +117,25 @@ class Rounds:
     """Asks and listens once a second, like the gatekeeper."""
 
     def __init__(self, wire):
-        self.wire, self.now, self.sights = wire, NOW, Sights(ADDRESS, PATIENCE, Announcer(Mock(room=lambda: 9)))
+        self.wire, self.now, self.sensor = wire, NOW, GateSensor(ADDRESS, PATIENCE, Announcer(Mock(room=lambda: 9)))
         self.change_link()
-        self.sights.forget(self.now)
+        self.sensor.forget(self.now)
 
     def hear(self, *packets):
         self.now += 1
-        self.sights.ask(PACE)
+        self.sensor.ask(RATE)
         self.wire.waiting += packets
-        self.sights.listen(self.now)
+        self.sensor.listen(self.now)
 
     def rivals(self, *rounds):
-        return [self.hear(*one) or self.sights.rival(PACE, self.now) for one in rounds]
+        return [self.hear(*one) or self.sensor.rival(RATE, self.now) for one in rounds]
 
     def networks(self, count, missing_nodes=1):
-        return [self.hear() or self.sights.has_network(PACE, missing_nodes, self.now) for _ in range(count)]
+        return [self.hear() or self.sensor.has_network(RATE, missing_nodes, self.now) for _ in range(count)]
 
     def change_link(self, **fields):
         self.wire.link = self.wire.link._replace(**fields)
-        self.sights.update(ORDERS.scope, self.wire.tables())
+        self.sensor.update(SNAPSHOT.scope, self.wire.tables())
 
 
 SOUND, HUNG = [answer(MAC), request(MAC), announcement(MAC)], [answer(MAC), request(MAC)]
@@ -166,14 +166,14 @@ def test_a_machine_that_appears_late_has_the_whole_time_to_show_that_it_serves(w
 def test_time_without_requests_finds_no_fault(wire):
     rounds = Rounds(wire)
     rounds.hear(answer(MAC))
-    assert rounds.sights.rival(PACE, NOW + 5) is Rival.ANSWERS
-    assert rounds.sights.has_network(PACE, 1, NOW + 1000) is True
+    assert rounds.sensor.rival(RATE, NOW + 5) is Rival.ANSWERS
+    assert rounds.sensor.has_network(RATE, 1, NOW + 1000) is True
 
 
 def test_a_new_test_forgets_the_frames_that_have_waited(wire):
     rounds = Rounds(wire)
     wire.waiting += SOUND
-    rounds.sights.forget(NOW)
+    rounds.sensor.forget(NOW)
     assert rounds.rivals([]) == [Rival.UNKNOWN]
 
 
@@ -181,7 +181,7 @@ def test_a_new_test_forgets_the_frames_that_have_waited(wire):
 def test_the_greater_ethernet_address_outranks(wire, mac, expected):
     rounds = Rounds(wire)
     rounds.hear(announcement(mac))
-    assert rounds.sights.is_outranked() == expected
+    assert rounds.sensor.is_outranked() == expected
 
 
 @pytest.mark.parametrize(
@@ -225,10 +225,10 @@ def test_the_holder_asks_from_its_own_address_and_announces_each_address_that_it
     rounds = Rounds(wire)
     rounds.hear()
     wire.sent.clear()
-    rounds.sights.ask(PACE)
-    rounds.sights.announce()
+    rounds.sensor.ask(RATE)
+    rounds.sensor.announce()
     assert wire.sent == [arp(1, OWN_MAC, OWN, ADDRESS), announcement(OWN_MAC)]
     wire.hold(ADDRESS, SECOND)
     rounds.change_link()
-    rounds.sights.announce()
+    rounds.sensor.announce()
     assert wire.sent[2:] == [announcement(OWN_MAC), announcement(OWN_MAC, SECOND)]

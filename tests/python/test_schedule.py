@@ -1,4 +1,4 @@
-"""When Postfix is tested: the cheap test with real sockets and processes, and the pace on a fake clock."""
+"""When Postfix is tested: the cheap test with real sockets and processes, and the schedule on a fake clock."""
 
 import os
 import select
@@ -9,9 +9,9 @@ import subprocess
 import pytest
 
 from pulumi_pacemaker.base import log
-from pulumi_pacemaker.check import suspicion
-from pulumi_pacemaker.check.pace import Pace
-from pulumi_pacemaker.check.suspicion import Suspicion
+from pulumi_pacemaker.check import passive
+from pulumi_pacemaker.check.passive import PassiveCheck
+from pulumi_pacemaker.check.schedule import Schedule
 from pulumi_pacemaker.decision.facts import Settings
 
 SETTINGS = Settings("mx", "ip", 4, 1, 2, True, True, True)
@@ -19,7 +19,7 @@ SETTINGS = Settings("mx", "ip", 4, 1, 2, True, True, True)
 
 @pytest.fixture
 def server(monkeypatch):
-    monkeypatch.setattr(suspicion, "ACCEPT_SECONDS", 0)
+    monkeypatch.setattr(passive, "ACCEPT_SECONDS", 0)
     with socket.socket() as one:
         one.bind(("127.0.0.1", 0))
         one.listen()
@@ -34,7 +34,7 @@ def connect(server, source):
 
 @pytest.mark.parametrize("greeting_seconds, is_overdue", [(3600, False), (0, True)])
 def test_a_client_is_a_reason_for_suspicion_until_it_has_been_greeted(server, greeting_seconds, is_overdue):
-    test = Suspicion(server.getsockname()[1], greeting_seconds)
+    test = PassiveCheck(server.getsockname()[1], greeting_seconds)
     assert (test.since(0, 100), test.has_clients(100)) == (None, False)
     with connect(server, "127.0.0.2"):
         assert (test.since(0, 101) is not None, test.has_clients(101)) == (True, True)
@@ -46,13 +46,13 @@ def test_a_client_is_a_reason_for_suspicion_until_it_has_been_greeted(server, gr
 
 
 def test_the_checks_own_session_is_no_client(server):
-    test = Suspicion(server.getsockname()[1], 0)
+    test = PassiveCheck(server.getsockname()[1], 0)
     with connect(server, "127.0.0.1"):
         assert (test.since(0, 100), test.has_clients(100)) == (None, False)
 
 
 def test_a_master_that_is_stopped_counts_at_once_and_one_that_has_ended_after_pacemakers_turn(server):
-    test = Suspicion(server.getsockname()[1], 1)
+    test = PassiveCheck(server.getsockname()[1], 1)
     with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as master:
         assert test.since(master.pid, 100) is None
         master.send_signal(signal.SIGSTOP)
@@ -62,12 +62,12 @@ def test_a_master_that_is_stopped_counts_at_once_and_one_that_has_ended_after_pa
     assert [test.since(master.pid, 100.5), test.since(master.pid, 101)] == [None, 100]
 
 
-def moments_of_tests(seconds, event=lambda pace, now: None):
+def moments_of_tests(seconds, event=lambda schedule, now: None):
     """`event` returns since when Postfix is suspected."""
-    pace, moments = Pace(SETTINGS, 0), []
+    schedule, moments = Schedule(SETTINGS, 0), []
     for now in range(seconds):
-        if pace.is_due(False, event(pace, now), now):
-            pace.tested_at = now
+        if schedule.is_due(False, event(schedule, now), now):
+            schedule.tested_at = now
             moments.append(now)
     return moments
 
@@ -77,14 +77,14 @@ def test_an_idle_node_tests_seldom():
 
 
 def test_a_connection_to_another_server_causes_one_test():
-    def connect_each_minute(pace, now):
-        pace.connected_at = now - now % 60
+    def connect_each_minute(schedule, now):
+        schedule.connected_at = now - now % 60
 
     assert moments_of_tests(250, connect_each_minute)[-7:] == [60, 100, 120, 160, 180, 220, 240]
 
 
 def test_a_change_of_the_cluster_brings_back_the_interval_but_leaves_time_for_a_move():
-    moments = moments_of_tests(125, lambda pace, now: pace.note_change(now) if now == 110 else None)
+    moments = moments_of_tests(125, lambda schedule, now: schedule.note_change(now) if now == 110 else None)
     assert moments[-5:] == [96, 112, 116, 120, 124]
 
 

@@ -14,7 +14,7 @@ LONGEST_IDLE_SECONDS = 60
 MOVE_SECONDS = 2
 
 
-class Pace:
+class Schedule:
     def __init__(self, settings: Settings, now: float) -> None:
         self.interval = settings.interval
         self.idle_seconds = max(self.interval, min(IDLE_INTERVALS * self.interval, LONGEST_IDLE_SECONDS))

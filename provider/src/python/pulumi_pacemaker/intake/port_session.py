@@ -4,47 +4,17 @@ import ipaddress
 import socket
 import subprocess
 import time
-from typing import Any, Dict, List, NamedTuple, Optional
+from typing import Dict, List, Optional
 
 from pulumi_pacemaker.base.findings import quotable
 from pulumi_pacemaker.base.owners import output_of
 from pulumi_pacemaker.intake.parts import Defect, Inspection, reverse_lookup_part
 from pulumi_pacemaker.intake.recipients import recipients
+from pulumi_pacemaker.intake.request import Request, Result
 from pulumi_pacemaker.intake.silence import Waiting, explain_silence
 from pulumi_pacemaker.postfix.configuration import Service, is_chrooted, seconds_of
 from pulumi_pacemaker.postfix.needs import port_of
 from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Fault, Session
-
-# An `Intake` of postfix/intake.ts, whose defects are still of the class Defect.
-Result = Dict[str, Any]
-
-
-class Request(NamedTuple):
-    """`IntakeRequest` in postfix/intake.ts describes the fields."""
-
-    address: str
-    port: int
-    role: str
-    mounts: List[str]
-    units: List[str]
-    # How long Postfix may take to accept the connection.
-    accept_seconds: float
-    # How long each reply up to EHLO may take after that, and the test of each part.
-    reply_seconds: float
-    # Without this, Postfix only has to greet.
-    needs_mail: bool = True
-    # Whether the test goes on after RCPT, and visits the port although nothing suggests a fault there.
-    is_thorough: bool = True
-    # Whether the previous test has failed.
-    is_retry: bool = False
-    # Whether another test follows a failure, so that this one need not wait for a suspended Postfix to go on.
-    is_repeated: bool = False
-    # Further ports that must be open.
-    ports: List[int] = []
-    # Whether the dialogue up to RCPT does without a queue file, whose removal Postfix 3.10 would log.
-    is_quiet: bool = False
-    # The file in which the health check keeps the master.cf that Postfix has loaded.
-    master_copy: str = ""
 
 
 def is_local(address: str) -> bool:
@@ -59,7 +29,7 @@ def dialogue_defect(fault: Fault) -> Defect:
     return Defect("Postfix", fault.step, "dialogue", True, text)
 
 
-class Visit(Session):
+class PortSession(Session):
     def __init__(
         self, service: Service, request: Request, inspection: Inspection, sends_envelope: bool, accept_seconds: float
     ) -> None:

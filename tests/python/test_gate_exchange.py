@@ -3,10 +3,11 @@
 from types import SimpleNamespace
 
 import pytest
-from wire import ORDERS
+from wire import SNAPSHOT
 
-from pulumi_pacemaker.check import errands
-from pulumi_pacemaker.check.errands import exchange_with_pacemaker, takes_mail
+from pulumi_pacemaker.check import gatekeeper, probe
+from pulumi_pacemaker.check.gatekeeper import exchange_with_pacemaker
+from pulumi_pacemaker.check.probe import takes_mail
 from pulumi_pacemaker.decision.facts import Fault
 from pulumi_pacemaker.decision.grades import Grade
 from pulumi_pacemaker.pacemaker import cluster
@@ -14,8 +15,8 @@ from pulumi_pacemaker.pacemaker import cluster
 
 @pytest.mark.parametrize("grade, expected", [(None, True), (Grade.PORT, True), (Grade.INTAKE, False)])
 def test_a_postfix_takes_mail_while_it_serves_any_client(monkeypatch, grade, expected):
-    monkeypatch.setattr(errands, "probe", lambda *_: (grade and Fault("refused", grade), []))
-    assert takes_mail(ORDERS.request, ORDERS.unit) == expected
+    monkeypatch.setattr(probe, "probe", lambda *_: (grade and Fault("refused", grade), []))
+    assert takes_mail(SNAPSHOT.request, SNAPSHOT.unit) == expected
 
 
 def status_with(c='online="true" type="member"', holder="", **gates):
@@ -42,7 +43,7 @@ def exchange(monkeypatch, value, *statuses):
         commands.append(" ".join(argv))
 
     monkeypatch.setattr(cluster, "run", run)
-    monkeypatch.setattr(errands, "time", SimpleNamespace(monotonic=lambda: sum(clock), sleep=clock.append))
+    monkeypatch.setattr(gatekeeper, "time", SimpleNamespace(monotonic=lambda: sum(clock), sleep=clock.append))
     return exchange_with_pacemaker("check_gate", "a", value, "ip"), commands
 
 

@@ -4,11 +4,11 @@ import syslog
 from functools import partial
 from typing import Callable, List, Optional
 
-from pulumi_pacemaker.base.children import Errand
+from pulumi_pacemaker.base.children import BackgroundJob
 from pulumi_pacemaker.base.log import log_exception
-from pulumi_pacemaker.check import alerts, brief, gatekeeper, hops, outdated, replicas, unblock
+from pulumi_pacemaker.check import addresses, alerts, gatekeeper, hops, outdated, replicas, unblock
 from pulumi_pacemaker.check.notes import Notes
-from pulumi_pacemaker.check.sending import Sending
+from pulumi_pacemaker.check.source_address import SourceAddress
 from pulumi_pacemaker.check.step import Stepper
 from pulumi_pacemaker.decision.evidence import State
 from pulumi_pacemaker.decision.hops import refused_routes
@@ -17,7 +17,7 @@ from pulumi_pacemaker.pacemaker import cluster, features
 from pulumi_pacemaker.postfix.instance import folder_of
 
 # A long queue and slow next hops take their time.
-CHORE_SECONDS = 900
+JOB_SECONDS = 900
 SETTINGS_SECONDS = 15
 
 
@@ -28,18 +28,18 @@ def logged(name: str, work: Callable[[], object]) -> None:
         log_exception(f"the review of {name} could not finish", syslog.LOG_WARNING)
 
 
-class Chores:
+class PeriodicJobs:
     def __init__(self, stepper: Stepper) -> None:
         self.stepper = stepper
         self.check, self.settings, self.node, self.cache = stepper.check, stepper.settings, stepper.node, stepper.cache
         self.notes = Notes(stepper.children.notes)
         names = ("the settings", "the deliveries", "the next hops", "the alerts", "the feature set")
-        self.errands = {name: Errand(stepper.children, CHORE_SECONDS) for name in names}
+        self.jobs = {name: BackgroundJob(stepper.children, JOB_SECONDS) for name in names}
         # The lowest feature set at the last time when the cluster was whole.
         self.feature_set: Optional[str] = None
 
     def repeat(self, name: str, work: Callable[[], object], pause: float = 0) -> None:
-        self.errands[name].repeat(partial(logged, name, work), pause)
+        self.jobs[name].repeat(partial(logged, name, work), pause)
 
     def start(self, has_changed: bool) -> None:
         """Each chore has one child at most. `has_changed` tells of a recent change of the cluster or the links."""
@@ -55,7 +55,7 @@ class Chores:
         if (is_wanted or facts.own.hops) and self.notes.is_due("hops", hops.pause_of(facts)):
             self.repeat("the next hops", partial(hops.publish, self.check, status, facts, self.cache))
         published = status.attributes(self.node).get(alerts.attribute_of(self.check), "")
-        pause = hops.CALLED_SECONDS if self.is_refused() != ("hop-refuses" in published) else alerts.PAUSE_SECONDS
+        pause = hops.REQUESTED_SECONDS if self.is_refused() != ("hop-refuses" in published) else alerts.PAUSE_SECONDS
         if (is_wanted or published) and self.notes.is_due("alerts", pause):
             find = self.find_alerts if is_wanted else list
             self.repeat("the alerts", partial(alerts.publish, self.check, self.node, published, find))
@@ -63,12 +63,12 @@ class Chores:
     def review_settings(self) -> None:
         published = self.stepper.status.attributes(self.node)
         wanted = {
-            brief.attribute_of(self.check): self.settings.tests_network,
+            addresses.attribute_of(self.check): self.settings.tests_network,
             gatekeeper.attribute_of(self.check): self.settings.has_gate,
         }
         for attribute in (one for one, is_wanted in wanted.items() if published.get(one) and not is_wanted):
             cluster.publish(attribute, self.node, None)
-        Sending(self.stepper, self.notes).review()
+        SourceAddress(self.stepper, self.notes).review()
         outdated.monitor(self.check, self.stepper.status, self.node, self.cache)
 
     def is_refused(self) -> bool:

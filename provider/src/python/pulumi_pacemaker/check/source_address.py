@@ -12,7 +12,7 @@ from typing import Dict, List, Set
 from xml.etree import ElementTree
 
 from pulumi_pacemaker.base.log import log
-from pulumi_pacemaker.check.brief import normal
+from pulumi_pacemaker.check.addresses import normal
 from pulumi_pacemaker.check.notes import Notes
 from pulumi_pacemaker.check.step import Stepper
 from pulumi_pacemaker.network import sources
@@ -41,7 +41,7 @@ def chosen_sources(cib: ElementTree.Element) -> Set[str]:
 
 def remember_own(notes: Notes, interfaces: sources.Interfaces, floating: List[str]) -> Dict[str, str]:
     """The own address for each floating one. A network manager removes it for as long as the link has no carrier."""
-    now, earlier, known = time.monotonic(), notes.facts.get("own addresses", {}), {}
+    now, earlier, known = time.monotonic(), notes.values.get("own addresses", {}), {}
     for address in floating:
         entry = sources.own_entry(interfaces.entries, address, floating)
         if entry:
@@ -51,11 +51,11 @@ def remember_own(notes: Notes, interfaces: sources.Interfaces, floating: List[st
             since = since if interface in interfaces.with_carrier else now
             if now - since < ABSENCE_SECONDS:
                 known[address] = [own, interface, since]
-    notes.facts["own addresses"] = known
+    notes.values["own addresses"] = known
     return {address: str(own) for address, (own, _, _) in known.items()}
 
 
-class Sending:
+class SourceAddress:
     def __init__(self, stepper: Stepper, notes: Notes) -> None:
         self.stepper = stepper
         self.notes = notes
@@ -65,8 +65,8 @@ class Sending:
     def review(self) -> None:
         """A failure is logged, and does not end the test of Postfix."""
         try:
-            if self.stepper.brief.scope.floating:
-                self.correct(self.stepper.brief.scope.floating)
+            if self.stepper.address_status.scope.floating:
+                self.correct(self.stepper.address_status.scope.floating)
         except (OSError, subprocess.SubprocessError) as error:
             log(syslog.LOG_WARNING, f"the source address of mail cannot be corrected: {error}")
 
@@ -74,14 +74,14 @@ class Sending:
         interfaces, chosen = sources.read_interfaces(), chosen_sources(self.stepper.status.cib)
         known = remember_own(self.notes, interfaces, floating)
         wanted = {address: own for address, own in known.items() if address not in chosen}
-        placed = set(self.stepper.brief.placed if self.stepper.facts.is_managed else []).intersection(wanted)
+        placed = set(self.stepper.address_status.placed if self.stepper.facts.is_managed else []).intersection(wanted)
         for held in (one for one in interfaces.entries if one.ip in placed):
             own = sources.own_entry(interfaces.entries, held.ip, floating)
             if own and sources.is_preferred(interfaces.entries, held, own) and not sources.is_source_of_route(held.ip):
                 log(syslog.LOG_NOTICE, f"making {own.ip} the source address in place of {held.ip}")
                 sources.demote(held)
-        if self.notes.is_due("source table", RENEWAL_SECONDS) or wanted != self.notes.facts.get("sources"):
-            self.notes.facts["sources"] = wanted
+        if self.notes.is_due("source table", RENEWAL_SECONDS) or wanted != self.notes.values.get("sources"):
+            self.notes.values["sources"] = wanted
             self.translate({address: own for address, own in wanted.items() if not sources.is_source_of_route(address)})
 
     def translate(self, own_addresses: Dict[str, str]) -> None:
@@ -97,7 +97,7 @@ class Sending:
             rules.replace(self.table, content)
         except (OSError, KeyError, subprocess.SubprocessError) as error:
             fault = str(error)
-        if fault and not self.notes.facts.get("source fault"):
+        if fault and not self.notes.values.get("source fault"):
             text = f"no nftables rule sets the source address of mail, so only the monitors correct it: {fault}"
             log(syslog.LOG_WARNING, text)
-        self.notes.facts["source fault"] = fault
+        self.notes.values["source fault"] = fault
