@@ -8,8 +8,7 @@ from xml.etree import ElementTree
 import pytest
 
 from pulumi_pacemaker.base.findings import quotable
-from pulumi_pacemaker.check.alerts import PATIENCE_SECONDS
-from pulumi_pacemaker.check.replicas import has_one_copy
+from pulumi_pacemaker.check.alerts import PATIENCE_SECONDS, has_one_copy
 from pulumi_pacemaker.decision.grades import fails
 from pulumi_pacemaker.network.attachment import is_unannounced
 from pulumi_pacemaker.pacemaker import cluster, companions, serving

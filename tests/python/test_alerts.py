@@ -6,7 +6,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from pulumi_pacemaker.check import replicas
+from pulumi_pacemaker.check import alerts
 from pulumi_pacemaker.check.alerts import lacks_fencing_device
 from pulumi_pacemaker.pacemaker.locations import nodes_that_may_run
 
@@ -52,8 +52,8 @@ def test_only_the_spool_of_the_stack_counts_as_being_on_one_disk(monkeypatch, de
     spool = f'<primitive id="spool" type="Filesystem">{options}</primitive>'
     cib = cib_with(f'<group id="g">{spool}<primitive id="mx"/></group>')
     devices = "7788: cs:WFConnection ro:Primary/Unknown ds:UpToDate/Outdated C r-----"
-    monkeypatch.setattr(replicas, "read_text", {"/proc/drbd": devices}.get)
-    assert replicas.is_on_one_disk(cib, "mx") == is_reported
+    monkeypatch.setattr(alerts, "read_text", {"/proc/drbd": devices}.get)
+    assert alerts.is_on_one_disk(cib, "mx") == is_reported
 
 
 @pytest.mark.parametrize("case", PLACEMENTS, ids=lambda case: case["name"])

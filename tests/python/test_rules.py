@@ -1,20 +1,7 @@
 """Each rule of the decision alone, with the cases on both sides of its conditions. The node is "a"."""
 
 import pytest
-from scene import (
-    CABLE,
-    DOVECOT,
-    HANG,
-    HELD,
-    NO_DEFAULT,
-    NO_SUBNET,
-    NOW,
-    SILENT,
-    SOUND,
-    TABLE,
-    VANISHED,
-    facts_with,
-)
+from scene import CABLE, DOVECOT, HANG, HELD, NO_DEFAULT, NO_SUBNET, NOW, SILENT, SOUND, TABLE, VANISHED, facts_with
 
 from pulumi_pacemaker.decision import bans, restarts
 from pulumi_pacemaker.decision.actions import Do

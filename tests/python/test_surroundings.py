@@ -11,7 +11,7 @@ from pulumi_pacemaker.postfix import hosts
 from pulumi_pacemaker.postfix.accounts import find_accounts
 from pulumi_pacemaker.postfix.authorities import find_authorities
 from pulumi_pacemaker.postfix.digests import MAX_PARSED_BYTES
-from pulumi_pacemaker.postfix.routing import Routing, key_of, read_start
+from pulumi_pacemaker.postfix.routing import Routing, key_of, read_lines
 
 Texts = Dict[str, str]
 
@@ -133,6 +133,6 @@ def test_only_hashed_names_count_in_a_folder_of_authorities(tmp_path: Path) -> N
 
 def test_reading_is_bounded(tmp_path: Path) -> None:
     os.mkfifo(str(tmp_path / "pipe"))
-    assert read_start(str(tmp_path / "pipe")) == ""
+    assert read_lines(str(tmp_path / "pipe")).content == ""
     (tmp_path / "large").write_text("first\n" + "x" * MAX_PARSED_BYTES)
-    assert read_start(str(tmp_path / "large")) == "first"
+    assert read_lines(str(tmp_path / "large")).content == "first"

@@ -20,7 +20,7 @@ const notFound = (name: string) =>
 
 test("a drain leaves only a refused recipient to the node's own filter", needsRoot, async (t) => {
   const { sh, exec } = await newInstallation(t, "bookworm", "node-01");
-  const code = "from pulumi_pacemaker.postfix.returns import recipient_table; print(recipient_table())";
+  const code = "from pulumi_pacemaker.postfix.refusals import recipient_table; print(recipient_table())";
   const cwd = join(__dirname, "../../../provider/src/python");
   await sh("cat >/etc/postfix/recipients", execFileSync("python3", ["-Bc", code], { cwd, encoding: "utf8" }));
   const statuses = [...from("hop.example.org[192.0.2.1]", [...kept, ...returned]), notFound("dest.test")];

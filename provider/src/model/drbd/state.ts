@@ -21,7 +21,7 @@ export function parseReplicaState(text: string): ReplicaState | undefined {
   return { connection, role, disk, peerDisk, outOfSyncKiB: Number(/ oos:(\d+)/.exec(text)?.[1] ?? 0) };
 }
 
-/** Whether the node writes to the device while one of the two disks lacks data. check/replicas.py has the same rule. */
+/** Whether the node writes to the device while one of the two disks lacks data. check/alerts.py has the same rule. */
 export const hasOneCopy = ({ role, disk, peerDisk }: ReplicaState): boolean =>
   role === "Primary" && (disk !== "UpToDate" || peerDisk !== "UpToDate");
 

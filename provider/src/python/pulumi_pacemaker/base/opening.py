@@ -14,6 +14,8 @@ import stat
 import tempfile
 from typing import BinaryIO, FrozenSet, Iterator, List, NamedTuple, Optional, Set, Tuple
 
+from pulumi_pacemaker.base.files import backdate
+
 # Each is "user UID", "group GID" or EVERYONE. Root, and the account that runs this program, are never among them.
 Users = FrozenSet[str]
 EVERYONE = "everyone"
@@ -58,6 +60,11 @@ class Opened(NamedTuple):
 
     def read(self, limit: int) -> bytes:
         return b"".join(self.blocks(limit))
+
+    def read_whole_lines(self, limit: int) -> bytes:
+        """Leaves out a line that the limit cuts."""
+        content = self.read(limit)
+        return content.rpartition(b"\n")[0] if self.status.st_size > limit else content
 
     def copy_to(self, target: str) -> None:
         """Only we can read the copy."""
@@ -203,6 +210,5 @@ def path_for_tools(opened: Opened, scratch: str, ending: str = "") -> str:
         return opened.real_path
     copy = os.path.join(tempfile.mkdtemp(dir=scratch), "table" + ending)
     opened.copy_to(copy)
-    # Postfix waits until a file that was just written is a second old.
-    os.utime(copy, (0, 0))
+    backdate(copy)
     return copy

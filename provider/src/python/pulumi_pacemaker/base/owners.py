@@ -1,11 +1,15 @@
 """Finds the processes and the systemd units behind sockets. Only root sees the processes of other users' sockets."""
 
+import contextlib
 import os
 import re
-import subprocess
 from typing import List, NamedTuple, Optional
 
-from pulumi_pacemaker.base.limits import scaled
+from pulumi_pacemaker.base.files import read_text
+from pulumi_pacemaker.base.tools import output_of
+
+# How ss prints the host of a socket that listens at all addresses.
+WILDCARDS = ("*", "0.0.0.0", "::")
 
 
 class Process(NamedTuple):
@@ -27,21 +31,6 @@ class TcpSocket(NamedTuple):
     owners: List[Process]
 
 
-def output_of(*argv: str) -> List[str]:
-    output = subprocess.check_output(argv, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, timeout=scaled(10))
-    return output.decode("utf-8", "replace").splitlines()
-
-
-def read_text(path: str) -> str:
-    """Returns nothing for a process that has ended or is hidden."""
-    try:
-        # Each monitor reads a file of every process, and a buffered text file takes twice as long.
-        with open(path, "rb", buffering=0) as file:
-            return file.readall().decode("utf-8", "replace")
-    except OSError:
-        return ""
-
-
 def read_processes(pids: List[str]) -> List[Process]:
     processes = []
     for pid in pids:
@@ -52,8 +41,27 @@ def read_processes(pids: List[str]) -> List[Process]:
     return processes
 
 
+def stat_fields(pid: Optional[int]) -> List[str]:
+    """The fields of /proc/PID/stat from the state on, which follows the name. A process that has ended has none."""
+    return read_text(f"/proc/{pid}/stat").rpartition(")")[2].split()
+
+
+def open_files(pid: int) -> List[str]:
+    """Leaves out the descriptors that are closed meanwhile, or that this user may not see."""
+    folder, paths = f"/proc/{pid}/fd", []
+    with contextlib.suppress(OSError):
+        for name in os.listdir(folder):
+            with contextlib.suppress(OSError):
+                paths.append(os.readlink(f"{folder}/{name}"))
+    return paths
+
+
 def all_processes() -> List[Process]:
     return read_processes([name for name in os.listdir("/proc") if name.isdigit()])
+
+
+def children_of(parent: Process) -> List[Process]:
+    return [one for one in all_processes() if one.parent == parent.pid]
 
 
 def owners_in(line: str) -> List[Process]:
@@ -63,6 +71,11 @@ def owners_in(line: str) -> List[Process]:
 def unit_of(process: Process) -> Optional[str]:
     found = re.search(r"(?m)^\d+:(?:name=systemd)?:.*/([^/\n]+\.service)\b", read_text(f"/proc/{process.pid}/cgroup"))
     return found.group(1) if found else None
+
+
+def serving_unit_among(listeners: List[Process]) -> Optional[str]:
+    """systemd itself holds the socket of a service that it starts on demand, so it does not count."""
+    return next(filter(None, (unit_of(one) for one in listeners if one.pid != 1)), None)
 
 
 def sockets_on(port: int) -> List[TcpSocket]:
@@ -83,7 +96,7 @@ def sockets_on(port: int) -> List[TcpSocket]:
 def listeners_at(sockets: List[TcpSocket], hosts: List[str]) -> List[Process]:
     listening = [one for one in sockets if one.is_listening]
     exact = [one for one in listening if one.local_host in hosts]
-    wildcard = [one for one in listening if one.local_host in ("*", "0.0.0.0", "::")]
+    wildcard = [one for one in listening if one.local_host in WILDCARDS]
     return [owner for one in exact or wildcard for owner in one.owners]
 
 

@@ -12,10 +12,11 @@ import sys
 import time
 from typing import Any, Dict, Iterator, List, NamedTuple, Set
 
-from pulumi_pacemaker.base.limits import scaled
+from pulumi_pacemaker.base.tools import run
 
 Properties = Dict[str, Any]
 
+TOOL_SECONDS = 15
 # systemd-analyze would test these on its own process.
 OF_THE_MANAGER = re.compile(r"(Condition|Assert)(User|Group|Capability|Environment|Credential)$")
 # Where systemd looks for a program that is named without a folder.
@@ -37,16 +38,12 @@ class Provided(NamedTuple):
     mounts: List[str]
 
 
-def run(*argv: str) -> "subprocess.CompletedProcess[bytes]":
-    return subprocess.run(argv, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=scaled(15), check=False)
-
-
 def properties_of(unit: str) -> Properties:
     """Empty if systemd does not answer. `systemctl show` cannot print conditions."""
     path = "/org/freedesktop/systemd1/unit/" + re.sub(r"[^A-Za-z]", lambda one: f"_{ord(one.group()):02x}", unit)
     method = ("org.freedesktop.DBus.Properties", "GetAll", "s", "")
-    answer = run("busctl", "--json=short", "call", "org.freedesktop.systemd1", path, *method)
-    found = json.loads(answer.stdout.decode())["data"][0] if answer.returncode == 0 else {}
+    answer = run("busctl", "--json=short", "call", "org.freedesktop.systemd1", path, *method, seconds=TOOL_SECONDS)
+    found = json.loads(answer.output)["data"][0] if answer.code == 0 else {}
     return {name: value["data"] for name, value in found.items()}
 
 
@@ -77,15 +74,15 @@ def unmet(unit: Properties, kind: str, provided: Provided) -> Iterator[str]:
         tests[is_alternative].append("" if is_hidden or OF_THE_MANAGER.match(name) else text)
     for texts in [*([one] for one in tests[False]), tests[True]]:
         if texts and all(texts):
-            answer = run("systemd-analyze", "condition", *(one.replace("%", "%%") for one in texts))
-            if re.search(rb"^(Conditions|Asserts) failed", answer.stderr, re.MULTILINE):
+            escaped = [one.replace("%", "%%") for one in texts]
+            answer = run("systemd-analyze", "condition", *escaped, seconds=TOOL_SECONDS)
+            if re.search(r"^(Conditions|Asserts) failed", answer.log, re.MULTILINE):
                 yield f"{' or '.join(texts)} does not hold"
 
 
 def missing_files(unit: Properties, provided: Provided) -> Iterator[str]:
     if unit.get("RootDirectory") or unit.get("RootImage") or unit.get("BindPaths") or unit.get("BindReadOnlyPaths"):
         return
-    own = [f"{base}/{name}" for setting, base in OWN_FOLDERS.items() for name in unit.get(setting, [])]
     commands = [one for name in ("ExecStartPre", "ExecStart", "ExecStartPost") for one in unit.get(name, [])]
     programs = [path for path, _, is_optional, *_ in commands if not is_optional]
     needed = [
@@ -99,7 +96,7 @@ def missing_files(unit: Properties, provided: Provided) -> Iterator[str]:
         f"{one} is not installed" for one in programs if "/" not in one and not shutil.which(one, os.F_OK, folders)
     )
     for path in programs + needed:
-        if path.startswith("/") and can_judge(path, provided.mounts + own):
+        if path.startswith("/") and can_judge(path, provided.mounts + own_folders(unit)):
             if not os.path.exists(path):
                 yield f"{path} does not exist"
             elif path in programs and not os.stat(path).st_mode & 0o111:
@@ -158,6 +155,10 @@ def refusal_of(name: str, provided: Provided) -> str:
             return "it has RefuseManualStart=yes"
         return next(unmet(unit, "Conditions", provided), "") or next(obstacles(unit, provided, {name}), "")
     return ""
+
+
+def own_folders(unit: Properties) -> List[str]:
+    return [f"{base}/{name}" for setting, base in OWN_FOLDERS.items() for name in unit.get(setting, [])]
 
 
 def main() -> None:

@@ -5,18 +5,20 @@ Postfix ends the earlier ones at its own time limits, so new clients do not keep
 kernel, and nothing from what a client has sent.
 """
 
+import contextlib
 import os
 import re
 import subprocess
 from typing import List, NamedTuple, Tuple, Union
 
-from pulumi_pacemaker.base.owners import Process, output_of, owners_in
-from pulumi_pacemaker.base.threads import is_stuck
+from pulumi_pacemaker.base.files import read_text
+from pulumi_pacemaker.base.owners import WILDCARDS, Process, owners_in
+from pulumi_pacemaker.base.tools import output_of
 
 # The path of a socket, or the addresses of a host and a port.
 Place = Union[str, Tuple[List[str], int]]
-
-WILDCARDS = ("*", "0.0.0.0", "::")
+# The kernel's functions in which a frozen control group holds a thread.
+FREEZER = re.compile(r"freezer_trap|refrigerator|get_signal")
 
 
 class Connection(NamedTuple):
@@ -118,3 +120,22 @@ def state_of_path(path: str) -> ServerState:
         if one.local[1] in by_inode and one.peer[1] in by_inode
     ]
     return ServerState(connections, any(one.state == "LISTEN" and one.waiting for one in served))
+
+
+def is_stuck(process: Process) -> bool:
+    """Whether a signal has stopped the process, or each thread is frozen or waits for a lock without a time limit.
+
+    Only root sees what another user's threads wait for.
+    """
+    folder, threads = f"/proc/{process.pid}/task", []
+    with contextlib.suppress(OSError):
+        threads = os.listdir(folder)
+    return process.is_stopped or all(is_thread_stuck(f"{folder}/{one}") for one in threads)
+
+
+def is_thread_stuck(folder: str) -> bool:
+    place = read_text(f"{folder}/wchan")
+    if "futex" in place:
+        # The file has the number of the system call and its arguments. The fourth one of futex(2) is the time limit.
+        return read_text(f"{folder}/syscall").split()[4:5] == ["0x0"]
+    return FREEZER.search(place) is not None

@@ -4,10 +4,12 @@ Nothing in the cluster depends on this attribute. contrib/prometheus/mail.rules.
 """
 
 import os
+import re
 from typing import Callable, List, Optional
 from xml.etree.ElementTree import Element
 
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.files import read_text
 from pulumi_pacemaker.base.units import Provided, refusal_of
 from pulumi_pacemaker.delivery.report import is_passive, waiting_mail
 from pulumi_pacemaker.delivery.stalls import Survey
@@ -50,3 +52,17 @@ def publish(check: str, node: str, published: str, find: Callable[[], List[str]]
     words = " ".join(find())
     if words != published:
         cluster.publish(attribute_of(check), node, words)
+
+
+def has_one_copy(devices: str, minor: str) -> bool:
+    """`devices` is the content of /proc/drbd. Only the node that writes to a device can tell."""
+    found = re.search(rf"(?m)^ *{minor}: cs:\w+ ro:Primary/\w+ ds:(\w+/\w+)", devices)
+    return found is not None and found.group(1) != "UpToDate/UpToDate"
+
+
+def is_on_one_disk(cib: Element, service: str) -> bool:
+    """Whether a spool on DRBD has its mail on one disk. `hasOneCopy` in model/drbd/state.ts has the same rule."""
+    path = ".//primitive[@id='{}'][@type='Filesystem']/instance_attributes/nvpair[@name='device']"
+    pairs = [pair for one in companions.find(cib, service) for pair in cib.findall(path.format(one))]
+    minors = [one for pair in pairs for one in re.findall(r"^/dev/drbd(\d+)$", os.path.realpath(pair.get("value", "")))]
+    return any(has_one_copy(read_text("/proc/drbd"), minor) for minor in minors)

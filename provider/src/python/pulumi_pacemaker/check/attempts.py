@@ -14,7 +14,7 @@ from pulumi_pacemaker.check.step import Stepper
 from pulumi_pacemaker.decision.evidence import Evidence, State
 from pulumi_pacemaker.decision.facts import Attempt, Fault, Role
 from pulumi_pacemaker.intake.parts import PARTS_WITH_WORKERS
-from pulumi_pacemaker.intake.ports import is_open
+from pulumi_pacemaker.intake.port_session import is_open
 from pulumi_pacemaker.intake.request import Request
 from pulumi_pacemaker.pacemaker import companions
 from pulumi_pacemaker.pacemaker.ocf import option, state_folder

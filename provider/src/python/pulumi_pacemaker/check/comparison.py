@@ -16,12 +16,12 @@ from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.opening import open_regular
 from pulumi_pacemaker.check.probe import plan_for
 from pulumi_pacemaker.intake.keys import key_files
-from pulumi_pacemaker.intake.load import BUSY
 from pulumi_pacemaker.intake.parts import Defect, Inspection
-from pulumi_pacemaker.intake.pings import UNGREETED
+from pulumi_pacemaker.intake.pings import BUSY, UNGREETED
 from pulumi_pacemaker.intake.plan import Plan
 from pulumi_pacemaker.intake.request import Request
 from pulumi_pacemaker.postfix.configuration import postconf
+from pulumi_pacemaker.postfix.digests import sha256_of_file
 from pulumi_pacemaker.postfix.needs import named_files
 
 # The findings of a node whose configuration cannot be read.
@@ -55,10 +55,7 @@ def digest_of_configuration(plan: Plan) -> str:
         text = text.replace(name, "") if name else text
     for path in sorted(filter(os.path.isfile, named_files(plan.services, configuration) - keys)):
         with contextlib.suppress(OSError), open_regular(path) as opened:
-            content = hashlib.sha256()
-            for block in opened.blocks(MAX_HASHED_BYTES):
-                content.update(block)
-            text += path + content.hexdigest()
+            text += path + sha256_of_file(opened, MAX_HASHED_BYTES)
     return digest(text)
 
 

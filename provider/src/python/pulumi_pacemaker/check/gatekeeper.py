@@ -4,7 +4,6 @@ The other nodes take its announcements as the sign that this node serves. It the
 outlives it for as long as the node has the address.
 """
 
-import contextlib
 import math
 import syslog
 import time
@@ -12,6 +11,7 @@ from typing import List, NamedTuple, Optional
 
 from pulumi_pacemaker.base.alarm import Alarm
 from pulumi_pacemaker.base.children import BackgroundJob, Children
+from pulumi_pacemaker.base.files import remove
 from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.check import ipv6_dad
 from pulumi_pacemaker.check.gate_sensor import GateSensor, ProbeRate
@@ -168,8 +168,7 @@ class Gatekeeper:
             # Only the request of this round shows that no other machine has taken over.
             self.sensor.announce()
         if facts.is_asked and self.gate.state is not GateState.ASKING and self.published == self.gate.attribute():
-            with contextlib.suppress(FileNotFoundError):
-                self.request.unlink()
+            remove(self.request)
         self.start_jobs(facts, now)
         self.unblock_pacemaker(facts, now)
 

@@ -15,6 +15,7 @@ from typing import Callable, List
 
 from pulumi_pacemaker.base import log as system_log
 from pulumi_pacemaker.base.children import BackgroundJob, Children
+from pulumi_pacemaker.base.files import remove
 from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.base.owners import all_processes
 from pulumi_pacemaker.network import kernel
@@ -86,8 +87,7 @@ class HungNodeGuard:
         if not self.machine.is_running:
             self.is_isolated = self.has_failed = False
             signal_corosync(signal.SIGCONT)
-            with contextlib.suppress(FileNotFoundError):
-                self.marker.unlink()
+            remove(self.marker)
             log(syslog.LOG_WARNING, "corosync goes on: it was stopped while the disk or the log of this node hung")
         elif taken_addresses:
             self.removal.repeat(lambda: remove_addresses(taken_addresses), PAUSE_SECONDS)

@@ -4,7 +4,6 @@ Its old tables may lack a recipient, and its old routes may lead nowhere. docs/d
 marks.
 """
 
-import contextlib
 import os
 import time
 from pathlib import Path
@@ -12,8 +11,8 @@ from typing import Dict, List
 from xml.etree import ElementTree
 
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.files import read_text, remove
 from pulumi_pacemaker.base.log import log_exception
-from pulumi_pacemaker.base.owners import read_text
 from pulumi_pacemaker.pacemaker import cluster
 from pulumi_pacemaker.pacemaker.ocf import state_folder
 from pulumi_pacemaker.postfix import refusals
@@ -46,8 +45,7 @@ def follow_marks(check: str, folder: str, reasons: List[str]) -> None:
     """Each rollout marks the nodes as pending for a while, so that mark counts only once it has lasted."""
     pending = note_of(check, "pending")
     if not reasons:
-        with contextlib.suppress(FileNotFoundError):
-            pending.unlink()
+        remove(pending)
         set_temporary(folder, CONDITION, {})
     elif set(reasons) == {"pending"} and not pending.exists():
         pending.write_text(str(time.monotonic()))

@@ -6,7 +6,7 @@ import re
 from typing import Optional
 
 from pulumi_pacemaker.base.backlog import has_had_clients, ungreeted_at
-from pulumi_pacemaker.base.owners import read_text
+from pulumi_pacemaker.base.owners import stat_fields
 
 # A master that works has a connection accepted within this time, unless all its smtpd processes are busy.
 ACCEPT_SECONDS = 0.1
@@ -50,7 +50,7 @@ class PassiveCheck:
             for one in waiting
             if one.seconds >= (self.greeting_seconds if one.is_accepted else ACCEPT_SECONDS)
         ]
-        state = read_text(f"/proc/{master}/stat").rpartition(")")[2][1:2] if master else "S"
+        state = "".join(stat_fields(master)[:1]) if master else "S"
         if state not in ("T", "t", "Z", ""):
             self.running_at = now
         elif state in ("T", "t") or now >= self.running_at + ENDED_SECONDS:

@@ -6,7 +6,7 @@ from typing import Callable, List, Optional
 
 from pulumi_pacemaker.base.children import BackgroundJob
 from pulumi_pacemaker.base.log import log_exception
-from pulumi_pacemaker.check import addresses, alerts, gatekeeper, hops, outdated, replicas, unblock
+from pulumi_pacemaker.check import addresses, alerts, gatekeeper, hops, outdated, unblock
 from pulumi_pacemaker.check.notes import Notes
 from pulumi_pacemaker.check.source_address import SourceAddress
 from pulumi_pacemaker.check.step import Stepper
@@ -79,7 +79,7 @@ class PeriodicJobs:
         found = {
             "no-standby": facts.has_address() and not situation_of(facts).has_standby(),
             "no-fencing": alerts.lacks_fencing_device(status.cib, self.node),
-            "one-disk": replicas.is_on_one_disk(status.cib, service),
+            "one-disk": alerts.is_on_one_disk(status.cib, service),
             "refused-unit": alerts.has_refused_unit(status, service),
             "hop-refuses": self.is_refused(),
             "stuck-mail": alerts.has_stuck_mail(folder_of(status.unit_of(service), self.cache), self.cache),

@@ -9,11 +9,12 @@ from typing import List, NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.base.bounded import HUNG
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.files import is_below
 from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.decision.grades import Grade, serves_nobody
 from pulumi_pacemaker.intake.intake import IntakeTest
 from pulumi_pacemaker.intake.parts import Defect
-from pulumi_pacemaker.intake.plan import Plan, is_below, make_plan, plan_of_port
+from pulumi_pacemaker.intake.plan import Plan, make_plan, plan_of_port
 from pulumi_pacemaker.intake.request import Request, Result
 from pulumi_pacemaker.intake.silence import cleanup_looks_stuck
 from pulumi_pacemaker.intake.standalone import SPINNING_MASTER, STOPPED_MASTER

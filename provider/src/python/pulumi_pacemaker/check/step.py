@@ -1,22 +1,25 @@
 """Observes, decides and acts. The steps take turns, and the part of each that asks Pacemaker runs in a child."""
 
 import asyncio
+import contextlib
 import math
+import pickle
+import sys
 import time
 from functools import partial
 from typing import Callable, List, Tuple
 
 from pulumi_pacemaker.base.alarm import Alarm
+from pulumi_pacemaker.base.cache import stamp_of
 from pulumi_pacemaker.base.children import Children
 from pulumi_pacemaker.check.acting import carry_out
 from pulumi_pacemaker.check.addresses import AddressStatus
 from pulumi_pacemaker.check.observing import placement, read_facts, read_settings
-from pulumi_pacemaker.check.saved import SavedMemory
 from pulumi_pacemaker.decision.actions import Action, Do
-from pulumi_pacemaker.decision.decide import RECHECK_SECONDS, Decision, decide
+from pulumi_pacemaker.decision.decide import RECHECK_SECONDS, Decision, Memory, decide
 from pulumi_pacemaker.decision.facts import Facts
 from pulumi_pacemaker.pacemaker import changes, cluster
-from pulumi_pacemaker.pacemaker.ocf import option
+from pulumi_pacemaker.pacemaker.ocf import option, state_folder
 
 # A step may wait for several commands.
 STEP_SECONDS = 4 * cluster.COMMAND_TIMEOUT_SECONDS
@@ -25,6 +28,29 @@ TRUSTED_SECONDS = 60
 PROMPT_SECONDS = 1
 
 Sense = Callable[[Facts], Facts]
+
+
+class SavedMemory:
+    """Hands the decision's memory to the next daemon, which would otherwise take each ban for a failure of Postfix."""
+
+    def __init__(self, check: str) -> None:
+        self.file = state_folder() / f"{check}.decision"
+        # Another version of the program has other classes, and starts with an empty memory.
+        self.version = repr(stamp_of(sys.argv[0])).encode()
+
+    def load(self) -> Memory:
+        """Only root can write the file. A process that was killed may have left a part of it."""
+        memory = Memory()
+        with contextlib.suppress(Exception):
+            content = self.file.read_bytes()
+            if content.startswith(self.version):
+                memory = pickle.loads(content[len(self.version) :])
+        return memory
+
+    def save(self, memory: Memory) -> None:
+        """The daemon goes on without free space."""
+        with contextlib.suppress(OSError):
+            self.file.write_bytes(self.version + pickle.dumps(memory))
 
 
 class Stepper:

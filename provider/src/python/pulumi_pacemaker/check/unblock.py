@@ -6,15 +6,15 @@ from the queue and the part itself, and never from the log. A server that is bus
 
 import os
 import signal
-import socket
 import syslog
 import time
+from functools import partial
 from typing import Any, Dict, List, Optional
 
 from pulumi_pacemaker.base.bounded import HUNG, ChildCall
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.log import log
-from pulumi_pacemaker.base.owners import listeners_at, listeners_of_path, sockets_on, unit_of
+from pulumi_pacemaker.base.owners import listeners_at, listeners_of_path, serving_unit_among, sockets_on
 from pulumi_pacemaker.base.workers import sessions_at
 from pulumi_pacemaker.check import recovery
 from pulumi_pacemaker.check.notes import Notes
@@ -24,6 +24,7 @@ from pulumi_pacemaker.pacemaker import cluster
 from pulumi_pacemaker.postfix import queued
 from pulumi_pacemaker.postfix.configuration import read_configuration
 from pulumi_pacemaker.postfix.instance import folder_of, setting
+from pulumi_pacemaker.postfix.reach import connect, wake
 
 # The pause between two looks at the deliveries.
 REVIEW_SECONDS = 20
@@ -81,14 +82,7 @@ def idle_parts(survey: Survey, remembered: Dict[str, Any]) -> List[Hop]:
 
 def restart_qmgr(survey: Survey, notes: Notes, seconds: float) -> None:
     """The master starts a new qmgr, as it does after its own watchdog has ended one. No session is affected."""
-
-    def ask_for_scan() -> None:
-        with socket.socket(socket.AF_UNIX) as connection:
-            connection.connect(os.path.join(survey.queue, "public/qmgr"))
-            connection.sendall(b"I\0")
-            # qmgr closes the connection when it has read the request.
-            connection.recv(1)
-
+    ask_for_scan = partial(wake, os.path.join(survey.queue, "public/qmgr"), b"I\0")
     managers = [one for one in survey.daemons if one.name in ("qmgr", "oqmgr")]
     is_hung = any(one.is_stopped for one in managers) or ChildCall(ask_for_scan, seconds).result() == HUNG
     if managers and is_hung and notes.may_unblock():
@@ -102,17 +96,12 @@ def unit_at(hop: Hop, queue: str) -> Optional[str]:
         listeners = listeners_of_path(hop.path(queue))
     else:
         listeners = listeners_at(sockets_on(hop.port), [hop.address]) if hop.port else []
-    return next(filter(None, (unit_of(one) for one in listeners if one.pid != 1)), None)
+    return serving_unit_among(listeners)
 
 
 def hangs(hop: Hop, queue: str, seconds: float) -> bool:
     def await_greeting() -> None:
-        if hop.is_socket_file():
-            connection = socket.socket(socket.AF_UNIX)
-            connection.connect(hop.path(queue))
-        else:
-            connection = socket.create_connection((hop.address, hop.port))
-        with connection:
+        with connect(hop.path(queue) if hop.is_socket_file() else (hop.address, hop.port)) as connection:
             connection.recv(4096)
             connection.sendall(b"QUIT\r\n")
 

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Dict, Optional
 
 from pulumi_pacemaker.base.children import BackgroundJob, Children, Failure, Overdue
+from pulumi_pacemaker.base.files import remove
 from pulumi_pacemaker.base.log import log_lines
 from pulumi_pacemaker.daemon.triggers import Triggers
 from pulumi_pacemaker.pacemaker import changes
@@ -21,12 +22,6 @@ OUTCOMES = ("works", "error", "timeout")
 IDLE_SECONDS = 60
 
 Variables = Dict[str, str]
-
-
-def remove(*files: Path) -> None:
-    for file in files:
-        with contextlib.suppress(FileNotFoundError):
-            file.unlink()
 
 
 def read_variables(file: Path) -> Optional[Variables]:

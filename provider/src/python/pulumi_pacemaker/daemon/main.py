@@ -2,17 +2,20 @@
 
 import asyncio
 import contextlib
+import ctypes
 import os
 import signal
+import socket
 import sys
 import time
 from pathlib import Path
 from typing import Awaitable, Dict, List, Optional
 
 from pulumi_pacemaker.base.children import Children, Failure
+from pulumi_pacemaker.base.files import remove
+from pulumi_pacemaker.base.opening import O_PATH
 from pulumi_pacemaker.check.running import RunningCheck
-from pulumi_pacemaker.daemon import systemd
-from pulumi_pacemaker.daemon.agents import Agent, read_variables, remove
+from pulumi_pacemaker.daemon.agents import Agent, read_variables
 
 # launcher.sh has systemd kill a daemon that gives no sign of life for several times as long.
 WATCHDOG_SECONDS = 2
@@ -20,8 +23,19 @@ WATCHDOG_SECONDS = 2
 RESTART = 75
 # The lines of the start of the gate: it waits for a decision, or it needs none, because the cluster is whole.
 GATE_ASKS, GATE_IS_OPEN = "gate asks", "gate is open"
-# Some builds of Python lack this flag of open(2).
-O_PATH = 0o10000000
+MCL_CURRENT = 1
+
+
+def notify(state: str) -> None:
+    """See sd_notify(3)."""
+    address = os.environ.get("NOTIFY_SOCKET", "")
+    with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as channel:
+        channel.sendto(state.encode(), socket.MSG_DONTWAIT, "\0" + address[1:] if address[:1] == "@" else address)
+
+
+def lock_memory() -> None:
+    """Keeps the interpreter in memory, so that the loop goes on while the disk hangs. A container may refuse that."""
+    ctypes.CDLL(None).mlockall(MCL_CURRENT)
 
 
 class Daemon:
@@ -46,8 +60,8 @@ class Daemon:
         self.loop.add_reader(self.pipe, self.read_pulses)
         self.loop.set_exception_handler(lambda _, context: self.fail(context.get("exception")))
         self.start(self.keep_alive())
-        systemd.lock_memory()
-        systemd.notify("READY=1")
+        lock_memory()
+        notify("READY=1")
         return self.loop.run_until_complete(self.exit_code)
 
     def start(self, coroutine: Awaitable[None]) -> None:
@@ -97,7 +111,7 @@ class Daemon:
 
     async def keep_alive(self) -> None:
         while self.is_needed():
-            systemd.notify("WATCHDOG=1")
+            notify("WATCHDOG=1")
             is_replaced = any(os.fstat(one).st_ctime_ns != changed_at for one, changed_at in self.code.items())
             if is_replaced or not os.fstat(self.pipe).st_nlink:
                 self.restart()

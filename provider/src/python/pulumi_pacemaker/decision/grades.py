@@ -60,7 +60,7 @@ def combined(*grades: int) -> int:
 
 
 def implied_by(verdict: Verdict) -> Grade:
-    """The grade of a node that publishes none. This keeps a failover to one write, and fits release 0.4.0 too."""
+    """The grade of a node that publishes none. This keeps a failover to one write."""
     if verdict in (Verdict.BANNED, Verdict.FAILED):
         return Grade.GREETING
     return Grade.DOUBTED if verdict is Verdict.SUSPECTED else Grade.SOUND

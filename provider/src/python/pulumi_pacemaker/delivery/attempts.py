@@ -5,7 +5,9 @@ import os
 import re
 from typing import Dict, List, NamedTuple, Optional
 
-from pulumi_pacemaker.base.owners import Process, output_of, read_processes, read_text
+from pulumi_pacemaker.base.files import read_text
+from pulumi_pacemaker.base.owners import Process, all_processes, open_files
+from pulumi_pacemaker.base.tools import output_of
 from pulumi_pacemaker.delivery.hops import Hop, Routes
 
 # The programs that hand a message to a server. The others deliver it on this node.
@@ -26,17 +28,8 @@ def daemons_of(queue: str) -> List[Process]:
     master = read_text(os.path.join(queue, "pid/master.pid")).strip()
     with contextlib.suppress(OSError):
         if read_text(f"/proc/{master}/comm") == "master\n" and os.path.samefile(f"/proc/{master}/cwd", queue):
-            processes = read_processes([name for name in os.listdir("/proc") if name.isdigit()])
-            return [one for one in processes if str(one.parent) == master]
+            return [one for one in all_processes() if str(one.parent) == master]
     return []
-
-
-def open_files(process: Process) -> List[str]:
-    folder, paths = f"/proc/{process.pid}/fd", []
-    with contextlib.suppress(OSError):
-        for name in os.listdir(folder):
-            paths.append(os.readlink(os.path.join(folder, name)))
-    return paths
 
 
 def attempts_under_way(daemons: List[Process], routes: Routes) -> Dict[str, Attempt]:
@@ -53,7 +46,7 @@ def attempts_under_way(daemons: List[Process], routes: Routes) -> Dict[str, Atte
         named = re.search("\0-n\0([^\0]+)", read_text(f"/proc/{agent.pid}/cmdline"))
         transport = named.group(1) if named else agent.name
         hop = (peers.get(agent.pid) or routes.socket_file_of(transport)) if agent.name in CLIENTS else None
-        for path in open_files(agent):
+        for path in open_files(agent.pid):
             if "/active/" in path:
                 found[os.path.basename(path)] = Attempt(agent.name, transport, hop)
     return found

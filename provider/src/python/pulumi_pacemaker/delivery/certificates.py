@@ -10,9 +10,9 @@ import subprocess
 import sys
 from typing import Dict, List
 
-from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.base.opening import read_regular
-from pulumi_pacemaker.postfix.configuration import Configuration, items, read_configuration
+from pulumi_pacemaker.base.tools import last_line
+from pulumi_pacemaker.postfix.configuration import Configuration, is_yes, items, read_configuration
 
 # smtpd ignores these if smtpd_tls_chain_files is set.
 LEGACY_PARAMETERS = ("smtpd_tls_cert_file", "smtpd_tls_eccert_file", "smtpd_tls_dcert_file")
@@ -22,9 +22,7 @@ MAX_BYTES = 1 << 20
 
 def offers_tls(settings: Dict[str, str]) -> bool:
     level = settings.get("smtpd_tls_security_level", "")
-    is_on = [
-        settings.get(f"smtpd_{name}", "").lower() == "yes" for name in ("tls_wrappermode", "use_tls", "enforce_tls")
-    ]
+    is_on = [is_yes(settings, f"smtpd_{name}") for name in ("tls_wrappermode", "use_tls", "enforce_tls")]
     return is_on[0] or (level != "none" if level else any(is_on))
 
 
@@ -55,8 +53,7 @@ def certificates_of(configuration: Configuration) -> List[Dict[str, str]]:
 def configuration_of(command: List[str]) -> Configuration:
     os.environ["PATH"] = "/usr/sbin:/usr/bin:/sbin:/bin"
     try:
-        output = subprocess.check_output(command, stderr=subprocess.PIPE, timeout=scaled(10))
-        return read_configuration(os.fsdecode(output).splitlines()[-1])
+        return read_configuration(last_line(*command))
     except subprocess.CalledProcessError as error:
         sys.exit(error.stderr.decode("utf-8", "replace"))
 

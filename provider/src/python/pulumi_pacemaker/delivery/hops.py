@@ -7,11 +7,9 @@ import re
 from typing import List, NamedTuple, Optional, Set, Tuple
 
 from pulumi_pacemaker.base.workers import Place
-from pulumi_pacemaker.postfix.configuration import Configuration, items, port_number
+from pulumi_pacemaker.postfix.configuration import TRANSPORT_PARAMETERS, Configuration, all_settings, items, port_number
 from pulumi_pacemaker.postfix.needs import addresses_of
 
-# The parameters that send a whole class of mail to one transport.
-TRANSPORTS = re.compile(r"content_filter|(default|relay|virtual|local|mailbox|fallback)_transport")
 RELAYS = {"relayhost", "default_transport"}
 ROUTING_TABLES = ("transport_maps", "sender_dependent_relayhost_maps", "sender_dependent_default_transport_maps")
 
@@ -68,8 +66,8 @@ class Routes:
     """The next hops that main.cf and master.cf name. Those in tables are destinations."""
 
     def __init__(self, configuration: Configuration) -> None:
-        everywhere = [configuration.settings, *(service.settings for service in configuration.services)]
-        values = {(name, value) for one in everywhere for name, value in one.items() if TRANSPORTS.fullmatch(name)}
+        everywhere = {*configuration.settings.items(), *all_settings(configuration)}
+        values = {(name, value) for name, value in everywhere if TRANSPORT_PARAMETERS.fullmatch(name)}
         relay = configuration.settings.get("relayhost", "")
         programs = {one.name: one for one in configuration.services if one.type == "unix"}
 

@@ -3,6 +3,7 @@
 from pathlib import Path
 from typing import Optional
 
+from pulumi_pacemaker.base.owners import stat_fields
 from pulumi_pacemaker.pacemaker import ocf
 
 
@@ -23,8 +24,6 @@ def owner_of(service: str) -> Optional[int]:
 
 
 def is_abandoned(service: str) -> bool:
-    try:
-        state = Path(f"/proc/{owner_of(service)}/stat").read_text().rpartition(")")[2].split()[0]
-    except OSError:
-        return True
-    return state in "TtZ"
+    """Whether the owner has ended, or a signal has stopped it."""
+    fields = stat_fields(owner_of(service))
+    return not fields or fields[0] in "TtZ"

@@ -13,8 +13,9 @@ import sys
 import time
 from typing import Any, Dict, List, Optional, Tuple
 
+from pulumi_pacemaker.base.files import read_text
 from pulumi_pacemaker.base.findings import quotable
-from pulumi_pacemaker.base.owners import output_of, read_text
+from pulumi_pacemaker.base.tools import output_of
 from pulumi_pacemaker.delivery import pauses
 from pulumi_pacemaker.delivery.certificates import certificates_of, configuration_of
 from pulumi_pacemaker.delivery.stalls import MOST_MESSAGES, Sample, Stall, Survey

@@ -11,8 +11,9 @@ import tempfile
 import zlib
 from typing import Iterator, List, NamedTuple
 
+from pulumi_pacemaker.base.files import backdate
 from pulumi_pacemaker.base.limits import SCRATCH
-from pulumi_pacemaker.postfix.instance import last_line
+from pulumi_pacemaker.base.tools import last_line
 
 # ssh/run.ts stops a command that prints more than 16 MiB.
 MOST_BYTES = 15 << 20
@@ -41,10 +42,9 @@ def tools_of(command: List[str]) -> Iterator[Tools]:
     try:
         with tempfile.TemporaryDirectory(prefix="pulumi-pacemaker-queue-", dir=SCRATCH) as copy:
             main_cf = shutil.copy(os.path.join(last_line(*command), "main.cf"), copy)
-            # Postfix waits until a file that was just written is a second old.
-            os.utime(main_cf, (0, 0))
+            backdate(main_cf)
             subprocess.check_output(["postconf", "-c", copy, "-e", "inet_interfaces=all"], stderr=subprocess.PIPE)
-            os.utime(main_cf, (0, 0))
+            backdate(main_cf)
             names = ("queue_directory", "empty_address_recipient")
             queue, null_sender = (last_line("postconf", "-c", copy, "-hx", name) for name in names)
             yield Tools(copy, os.path.realpath(queue), null_sender)

@@ -9,8 +9,8 @@ from pulumi_pacemaker.base.findings import quotable
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.intake.content import ContentDialogue, content_service, content_services
 from pulumi_pacemaker.intake.daemons import start_errors
-from pulumi_pacemaker.intake.load import BUSY
 from pulumi_pacemaker.intake.parts import Defect, Inspection, time_left
+from pulumi_pacemaker.intake.pings import BUSY
 from pulumi_pacemaker.intake.plan import Plan
 from pulumi_pacemaker.intake.port_session import PortSession, dialogue_defect
 from pulumi_pacemaker.intake.replies import blamed, named_in

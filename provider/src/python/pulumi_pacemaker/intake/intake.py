@@ -10,8 +10,7 @@ from typing import List
 from pulumi_pacemaker.intake.dialogues import FAILURES, Dialogues, refusing
 from pulumi_pacemaker.intake.parts import Defect, Inspection
 from pulumi_pacemaker.intake.plan import Plan
-from pulumi_pacemaker.intake.port_session import PortSession
-from pulumi_pacemaker.intake.ports import closed_port, is_open
+from pulumi_pacemaker.intake.port_session import PortSession, closed_port, is_open
 from pulumi_pacemaker.intake.request import Request, Result
 from pulumi_pacemaker.postfix.configuration import Service
 from pulumi_pacemaker.postfix.needs import port_of

@@ -9,7 +9,7 @@ from typing import Dict, List, Optional
 from pulumi_pacemaker.base.bounded import UNTESTED
 from pulumi_pacemaker.base.limits import SCRATCH
 from pulumi_pacemaker.base.opening import Irregular, open_regular
-from pulumi_pacemaker.postfix.configuration import items
+from pulumi_pacemaker.postfix.configuration import is_yes, items
 
 KEY_START = rb"-----BEGIN [A-Z ]*PRIVATE KEY-----"
 MAX_BYTES = 4 << 20
@@ -17,8 +17,8 @@ MAX_BYTES = 4 << 20
 
 def demands_tls(settings: Dict[str, str]) -> bool:
     level = settings.get("smtpd_tls_security_level", "")
-    is_enforced = level == "encrypt" if level else settings.get("smtpd_enforce_tls", "").lower() == "yes"
-    return is_enforced or settings["smtpd_tls_wrappermode"].lower() == "yes"
+    is_enforced = level == "encrypt" if level else is_yes(settings, "smtpd_enforce_tls")
+    return is_enforced or is_yes(settings, "smtpd_tls_wrappermode")
 
 
 def key_files(settings: Dict[str, str]) -> List[List[str]]:

@@ -9,15 +9,16 @@ from functools import partial
 from typing import List, Optional
 
 from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, ChildCall
+from pulumi_pacemaker.base.files import backdate
 from pulumi_pacemaker.base.limits import SCRATCH
 from pulumi_pacemaker.base.opening import Refused
 from pulumi_pacemaker.postfix.configuration import items
 from pulumi_pacemaker.postfix.needs import sample_of
-from pulumi_pacemaker.postfix.planned import read_text
+from pulumi_pacemaker.postfix.planned import read_config_file
 from pulumi_pacemaker.postfix.reach import Origin, join_groups_of, lookup_error, lookup_messages
 
 # A query can also fail because our key has the wrong form for it, which says nothing against the database.
-DATABASE_DOWN = re.compile(rb"connect|Unable to bind|\bopen |unsupported dictionary type", re.IGNORECASE)
+DATABASE_DOWN = re.compile(r"connect|Unable to bind|\bopen |unsupported dictionary type", re.IGNORECASE)
 # The problem of a database of whose hosts only some answer.
 DEGRADED = "degraded"
 HOSTS = re.compile(r"(?m)^(hosts|server_host)[ \t]*=(.*(?:\n[ \t].*)*)")
@@ -26,7 +27,7 @@ HOSTS = re.compile(r"(?m)^(hosts|server_host)[ \t]*=(.*(?:\n[ \t].*)*)")
 def test_file_table(table: str, origin: Origin, lists_recipients: bool) -> Optional[str]:
     """Postfix opens these tables as root. postmap knows which file belongs to a table, and whether it is intact."""
     path = table.partition(":")[2]
-    messages = os.fsdecode(lookup_messages(table, origin.folder))
+    messages = lookup_messages(table, origin.folder)
     if "unsupported dictionary type" in messages:
         return "unsupported"
     if path not in messages:
@@ -44,7 +45,7 @@ def read_settings(table: str) -> str:
     Raises Refused for a file of which the mail owner must not get a copy.
     """
     try:
-        return read_text(table.partition(":")[2])
+        return read_config_file(table.partition(":")[2])
     except Refused:
         raise
     except OSError:
@@ -83,13 +84,12 @@ def query(table: str, host: str, origin: Origin) -> Optional[str]:
         if settings:
             copy.write(os.fsencode(HOSTS.sub(lambda found: f"{found.group(1)} = {host}", settings)))
             os.fchown(copy.fileno(), owner, -1)
-            # Postfix waits until a file that was just written is a second old.
-            os.utime(copy.fileno(), (0, 0))
+            backdate(copy.fileno())
             os.dup2(copy.fileno(), 0)
             table = table.partition(":")[0] + ":/proc/self/fd/0"
         os.setuid(owner)
         error = lookup_error(table, origin.folder)
-        return "damaged" if b"/proc/self/fd/0, line " in error else "down" if DATABASE_DOWN.search(error) else None
+        return "damaged" if "/proc/self/fd/0, line " in error else "down" if DATABASE_DOWN.search(error) else None
 
 
 def enter(jail: Optional[str]) -> None:

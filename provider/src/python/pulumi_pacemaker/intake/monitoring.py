@@ -9,7 +9,7 @@ from typing import List
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.findings import quotable
-from pulumi_pacemaker.base.owners import output_of
+from pulumi_pacemaker.base.tools import output_of
 from pulumi_pacemaker.intake.clients import Clients, is_within, read_recent_log
 from pulumi_pacemaker.intake.dialogues import FAILURES, refusing
 from pulumi_pacemaker.intake.intake import IntakeTest, with_remarks

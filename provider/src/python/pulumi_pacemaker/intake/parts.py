@@ -3,14 +3,13 @@
 import re
 import time
 from functools import partial
-from typing import Callable, Dict, List, NamedTuple, Optional, Tuple, Union
+from typing import Callable, Dict, List, NamedTuple, Optional
 
 from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, ChildCall
 from pulumi_pacemaker.base.findings import quotable
 from pulumi_pacemaker.base.limits import scaled
-from pulumi_pacemaker.base.owners import listeners_at, listeners_of_path, sockets_on, unit_of
+from pulumi_pacemaker.base.owners import listeners_at, listeners_of_path, serving_unit_among, sockets_on
 from pulumi_pacemaker.intake.keys import test_keys
-from pulumi_pacemaker.intake.load import BUSY, KINDS_WITH_WORKERS, ping_under_load
 from pulumi_pacemaker.intake.lookups import (
     DEGRADED,
     hosts_of,
@@ -19,11 +18,11 @@ from pulumi_pacemaker.intake.lookups import (
     test_file_table,
     test_resolver,
 )
-from pulumi_pacemaker.intake.pings import UNGREETED, path_on_node, ping
+from pulumi_pacemaker.intake.pings import BUSY, KINDS_WITH_WORKERS, UNGREETED, path_on_node, ping, ping_under_load
 from pulumi_pacemaker.intake.storage import test_queue
 from pulumi_pacemaker.postfix.needs import addresses_of
 from pulumi_pacemaker.postfix.reach import Origin, is_this_node
-from pulumi_pacemaker.postfix.servers import Server, parse_socket, sockets_of
+from pulumi_pacemaker.postfix.servers import Address, Server, parse_socket, sockets_of
 
 NAMES = {"sasl": "SASL server", "policy": "policy server", "filter": "proxy filter", "database": "table"}
 PARTS_WITH_WORKERS = [NAMES.get(one, one) for one in KINDS_WITH_WORKERS]
@@ -114,7 +113,7 @@ def server_part(server: Server, origin: Origin) -> Part:
 
 
 def is_on_this_node(server: Server, origin: Origin) -> bool:
-    def place_of(host: str) -> Union[str, Tuple[str, int]]:
+    def place_of(host: str) -> Address:
         """A database's host may be a URI, and may lack the port."""
         name = re.sub(r"^\w+://([^/]*@)?([^/?]*).*", r"\2", host) or "localhost"
         return parse_socket(name if re.search(r"/|:\d+$", name) else name + ":0")
@@ -131,8 +130,7 @@ def serving_unit(server: Server, origin: Origin) -> Optional[str]:
             processes += listeners_of_path(path_on_node(address, server, origin))
         elif is_this_node(address[0], origin):
             processes += listeners_at(sockets_on(address[1]), addresses_of(address[0]))
-    # systemd itself holds the socket of a service that it starts on demand.
-    return next(filter(None, (unit_of(one) for one in processes if one.pid != 1)), None)
+    return serving_unit_among(processes)
 
 
 def time_left(seconds: float, began: float) -> float:

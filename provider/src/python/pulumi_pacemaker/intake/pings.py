@@ -6,10 +6,13 @@ import re
 import socket
 import struct
 import time
-from typing import NamedTuple, Optional
+from functools import partial
+from typing import List, NamedTuple, Optional
 
-from pulumi_pacemaker.base.bounded import UNTESTED
-from pulumi_pacemaker.postfix.reach import LOOKUP_KEY, Origin, join_groups_of
+from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, ChildCall
+from pulumi_pacemaker.base.workers import Connection, sessions_at
+from pulumi_pacemaker.postfix.needs import addresses_of
+from pulumi_pacemaker.postfix.reach import LOOKUP_KEY, Origin, connect, join_groups_of
 from pulumi_pacemaker.postfix.servers import Server, sockets_of
 
 MOST_REPLY_BYTES = 65536
@@ -36,6 +39,13 @@ sasl_username=
 sasl_sender=
 
 """
+BUSY = "busy"
+KINDS_WITH_WORKERS = ("milter", "policy", "filter")
+
+# At these shares of its time limit, the sessions of a server that is still silent are read. One look could fall between
+# two sessions.
+SAMPLE_SHARES = (0.4, 0.7)
+GREETING_SHARE = 0.9
 
 
 class Exchange(NamedTuple):
@@ -66,10 +76,10 @@ def path_on_node(path: str, server: Server, origin: Origin) -> str:
     return os.path.join(origin.queue, path.lstrip("/")) if is_inside else outside
 
 
-def connect(server: Server, origin: Origin) -> socket.socket:
+def connect_as_postfix(server: Server, origin: Origin) -> socket.socket:
     address = sockets_of(server)[0]
     if not isinstance(address, str):
-        return socket.create_connection(address)
+        return connect(address)
     path = path_on_node(address, server, origin)
     if os.geteuid() == 0:
         owner = join_groups_of(origin.owner)
@@ -78,16 +88,14 @@ def connect(server: Server, origin: Origin) -> socket.socket:
             os.chroot(".")
             path = address
         os.setuid(owner)
-    connection = socket.socket(socket.AF_UNIX)
-    connection.connect(path)
-    return connection
+    return connect(path)
 
 
 def ping(server: Server, origin: Origin, greeting_seconds: float = 0) -> Optional[str]:
     """Returns the problem, if there is one. This gives up root's rights, and blocks while the server hangs."""
     is_root, began = os.geteuid() == 0, time.monotonic()
     try:
-        connection = connect(server, origin)
+        connection = connect_as_postfix(server, origin)
     except PermissionError:
         return "denied" if is_root else UNTESTED
     except OSError:
@@ -123,3 +131,31 @@ def replies(connection: socket.socket, exchange: Exchange) -> bool:
     with contextlib.suppress(OSError):
         connection.sendall(exchange.closing)
     return True
+
+
+def ping_under_load(server: Server, origin: Origin, seconds: float) -> Optional[str]:
+    """Like `ping`, for a milter, a policy server or a proxy filter, all of whose workers may be serving clients.
+
+    This runs in a child of the process that holds the dialogues.
+    """
+    began, tester = time.monotonic(), os.getppid()
+    address = sockets_of(server)[0]
+    call = ChildCall(partial(ping, server, origin, GREETING_SHARE * seconds), seconds)
+    sessions: List[Connection] = []
+    for share in SAMPLE_SHARES:
+        if not sessions and not call.ends_by(began + share * seconds):
+            if isinstance(address, str):
+                sessions = sessions_at(path_on_node(address, server, origin), server.kind == "filter")
+            else:
+                # A name server that does not answer must not delay the result.
+                hosts = ChildCall(partial(addresses_of, address[0]), seconds / 4).result()
+                sessions = sessions_at((hosts if isinstance(hosts, list) else [], address[1]), server.kind == "filter")
+    problem: Optional[str] = call.result()
+    if problem not in (HUNG, UNGREETED) or not sessions:
+        return problem
+    # If our own smtpd has the only worker, its dialogue shows whether the server works.
+    return None if all(is_dialogue_of(tester, one) for one in sessions) else BUSY
+
+
+def is_dialogue_of(tester: int, session: Connection) -> bool:
+    return any(one.name == "smtpd" and one.parent == tester for one in session.clients)

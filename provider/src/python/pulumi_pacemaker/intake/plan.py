@@ -6,9 +6,10 @@ from pathlib import Path
 from typing import List, NamedTuple
 
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.files import is_below
 from pulumi_pacemaker.intake.keys import demands_tls, key_files
 from pulumi_pacemaker.intake.parts import Part, certificate_part, queue_part, resolver_part, server_part, table_part
-from pulumi_pacemaker.intake.ports import is_open
+from pulumi_pacemaker.intake.port_session import is_open
 from pulumi_pacemaker.intake.request import Request
 from pulumi_pacemaker.intake.standalone import CLIENT_DOMAIN
 from pulumi_pacemaker.postfix.aliases import built_at_start
@@ -60,10 +61,6 @@ class Plan(NamedTuple):
     def receiver_of(self, service: Service) -> Service:
         """The smtpd service that gets the clients: the service itself, or the one behind its postscreen."""
         return receivers([service], self.configuration)[0]
-
-
-def is_below(path: str, folders: List[str]) -> bool:
-    return any((path + "/").startswith(folder.rstrip("/") + "/") for folder in folders)
 
 
 def make_plan(request: Request, folder: str, cache: Cache) -> Plan:

@@ -1,20 +1,25 @@
 """Holds an SMTP session at the port of a Postfix that serves clients, and judges how it went."""
 
+import contextlib
 import ipaddress
 import socket
 import subprocess
 import time
 from typing import Dict, List, Optional
 
+from pulumi_pacemaker.base.backlog import listeners_on
 from pulumi_pacemaker.base.findings import quotable
-from pulumi_pacemaker.base.owners import output_of
+from pulumi_pacemaker.base.tools import output_of
 from pulumi_pacemaker.intake.parts import Defect, Inspection, reverse_lookup_part
 from pulumi_pacemaker.intake.recipients import recipients
 from pulumi_pacemaker.intake.request import Request, Result
 from pulumi_pacemaker.intake.silence import Waiting, explain_silence
 from pulumi_pacemaker.postfix.configuration import Service, is_chrooted, seconds_of
-from pulumi_pacemaker.postfix.needs import port_of
+from pulumi_pacemaker.postfix.needs import packed, port_of
 from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Fault, Session
+
+# Only a socket that listens at all addresses takes a connection to this one.
+UNUSED_LOOPBACK = "127.0.0.2"
 
 
 def is_local(address: str) -> bool:
@@ -150,3 +155,26 @@ class PortSession(Session):
     def is_defect(self, fault: Fault) -> bool:
         # A milter that greylists causes the same reply with 4.7.1 as one that is down.
         return fault.error is not None or (self.sends_envelope and " 4.7.1 " not in fault.reply)
+
+
+def is_open(address: str, port: int) -> bool:
+    """Asks the kernel, because the files may say otherwise than the running Postfix.
+
+    The node need not have the address yet. A kernel that does not list its sockets is no reason for a failure.
+    """
+    try:
+        if any(host in (packed(address), bytes(len(packed(address)))) for host, _ in listeners_on(port)):
+            return True
+    except OSError:
+        return True
+    # A firewall may redirect the port, and an IPv6 socket may take IPv4 too.
+    host = address if is_local(address) else "" if ":" in address else UNUSED_LOOPBACK
+    with contextlib.suppress(OSError):
+        if host:
+            socket.create_connection((host, port), 0.5).close()
+            return True
+    return False
+
+
+def closed_port(port: int) -> Defect:
+    return Defect("port", str(port), "configuration", True, f"nothing listens on port {port}")

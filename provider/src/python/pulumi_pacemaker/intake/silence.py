@@ -9,7 +9,8 @@ import time
 from typing import List, NamedTuple
 
 from pulumi_pacemaker.base.backlog import backlogs_on
-from pulumi_pacemaker.base.owners import Process, TcpSocket, all_processes, listeners_at, read_text, sockets_on, unit_of
+from pulumi_pacemaker.base.files import read_text
+from pulumi_pacemaker.base.owners import Process, TcpSocket, all_processes, listeners_at, sockets_on, unit_of
 from pulumi_pacemaker.postfix.master import activity_of, has_spun
 
 POLL_SECONDS = 0.1

@@ -14,13 +14,13 @@ import tempfile
 import time
 from typing import IO, Callable, Dict, List, TypeVar
 
+from pulumi_pacemaker.base.files import read_text
 from pulumi_pacemaker.base.findings import quotable
 from pulumi_pacemaker.base.limits import SCRATCH
-from pulumi_pacemaker.base.owners import read_text
 from pulumi_pacemaker.intake.parts import Defect, Inspection
 from pulumi_pacemaker.intake.recipients import recipients, unreached_tables
 from pulumi_pacemaker.intake.replies import blamed, failed_resolver, is_server_fault, needs_dns
-from pulumi_pacemaker.postfix.configuration import Service, has_ipv4, is_chrooted, items
+from pulumi_pacemaker.postfix.configuration import Service, has_ipv4, is_chrooted, is_yes, items
 from pulumi_pacemaker.postfix.master import activity_of, has_spun, master_of
 from pulumi_pacemaker.postfix.servers import restrictions
 from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Fault, Session
@@ -184,7 +184,7 @@ class StandAloneDialogue(Session):
         self.complaints = quotable(re.findall(r"(?m)^\S+: ((?:warning|error|fatal|panic): .*)", text))
 
     def introduce(self) -> List[str]:
-        if self.is_on("smtpd_tls_wrappermode"):
+        if is_yes(self.service.settings, "smtpd_tls_wrappermode"):
             self.encrypt()
         self.greeting = self.await_greeting()[-1]
         if not self.is_accepted([self.greeting]):

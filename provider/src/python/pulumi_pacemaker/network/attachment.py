@@ -178,10 +178,8 @@ def compare(
 
 
 def attachment_from(fields: Dict[str, object]) -> Attachment:
-    """A later release may have further fields. Release 0.4.0 has only the word for its fault."""
-    one = Attachment._make(fields.get(name, value) for name, value in Attachment()._asdict().items())
-    loss = {"no-default-route": "default", "no-route": "other", "no-address": "other"}.get(one.fault, "")
-    return one._replace(loss=one.loss or loss, mute=one.mute or (one.gateways if one.fault == "no-gateway" else []))
+    """Ignores the fields that a later release may add."""
+    return Attachment._make(fields.get(name, value) for name, value in Attachment()._asdict().items())
 
 
 def report_from(fields: Dict[str, Dict[str, object]]) -> Report:

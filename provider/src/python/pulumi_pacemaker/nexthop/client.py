@@ -18,8 +18,10 @@ import time
 from pathlib import Path
 from typing import Dict, List, NamedTuple, Set
 
+from pulumi_pacemaker.base.files import backdate
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.nexthop.routes import Route
+from pulumi_pacemaker.postfix.reach import connect
 
 STEP_SECONDS = scaled(7)
 POLL_SECONDS = 0.02
@@ -95,15 +97,12 @@ def install(folder: Path, route: Route, settings: Dict[str, str]) -> None:
         # A value may be a password.
         (folder / name).touch(0o600)
         (folder / name).write_bytes(text.encode("utf-8", "surrogateescape"))
-        # Postfix waits until a file that was just written is a second old.
-        os.utime(str(folder / name), (0, 0))
+        backdate(folder / name)
 
 
 def ask_to_verify(folder: Path, recipient: str) -> bool:
     """Returns False while the master does not listen yet."""
-    with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX) as verify:
-        verify.settimeout(STEP_SECONDS)
-        verify.connect(str(folder / "queue/private/verify"))
+    with contextlib.suppress(OSError), connect(str(folder / "queue/private/verify"), STEP_SECONDS) as verify:
         verify.sendall(b"request\0query\0address\0" + os.fsencode(recipient) + b"\0\0")
         verify.shutdown(socket.SHUT_WR)
         while verify.recv(4096):

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Dict, List, NamedTuple, Optional, Sequence
 
 from pulumi_pacemaker.base.cache import stamp_of
+from pulumi_pacemaker.base.files import replace_text
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.base.locks import lock
 from pulumi_pacemaker.delivery.hops import parse_next_hop
@@ -32,8 +33,7 @@ from pulumi_pacemaker.nexthop.trial import (
     try_route,
     with_own_interfaces,
 )
-from pulumi_pacemaker.pacemaker import background
-from pulumi_pacemaker.postfix.configuration import Configuration, read_despite_tables
+from pulumi_pacemaker.postfix.configuration import Configuration, all_settings, read_despite_tables
 from pulumi_pacemaker.postfix.instance import stamp_of_configuration
 from pulumi_pacemaker.postfix.maillog import read_log
 
@@ -127,7 +127,7 @@ class Record:
     def save(self) -> None:
         # A reason may quote a setting.
         self.file.with_name("record.draft").touch(0o600)
-        background.replace(self.file, json.dumps([self.results, self.holds, self.files, self.stamp]))
+        replace_text(self.file, json.dumps([self.results, self.holds, self.files, self.stamp]))
 
 
 class Round:
@@ -230,7 +230,7 @@ def try_next_hops(folder: str, floating: Sequence[str], most_seconds: float = PA
             for leftover in own_folder.glob("trial-*"):
                 shutil.rmtree(str(leftover), ignore_errors=True)
             configuration = read_despite_tables(folder, DEFAULTS)
-            settings = [pair for one in configuration.services for pair in one.settings.items()]
+            settings = all_settings(configuration)
             tables = {value for name, value in settings if re.search(r"(password|transport|relayhost)_maps$", name)}
             record.files = files_in(" ".join(tables))
             stamp, trials = record.present_stamp(), Round(record, configuration, now, most_seconds)

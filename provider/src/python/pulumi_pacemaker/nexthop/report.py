@@ -10,7 +10,7 @@ import sys
 import time
 from typing import Dict
 
-from pulumi_pacemaker.base.owners import output_of
+from pulumi_pacemaker.base.tools import output_of
 from pulumi_pacemaker.nexthop.pacing import Result, can_try, try_next_hops
 
 

@@ -6,11 +6,11 @@ from pathlib import Path
 from typing import Dict, List, NamedTuple, Optional, Set
 
 from pulumi_pacemaker.base.findings import quotable
-from pulumi_pacemaker.base.owners import output_of
+from pulumi_pacemaker.base.tools import output_of
 from pulumi_pacemaker.delivery.hops import parse_next_hop
 from pulumi_pacemaker.nexthop.client import Reply, probe
 from pulumi_pacemaker.nexthop.routes import Route
-from pulumi_pacemaker.postfix.configuration import items
+from pulumi_pacemaker.postfix.configuration import is_yes, items
 from pulumi_pacemaker.postfix.needs import addresses_of
 from pulumi_pacemaker.postfix.refusals import is_about_node
 
@@ -75,7 +75,7 @@ def with_own_interfaces(settings: Dict[str, str], program: str, own: Set[str]) -
 
 
 def logs_in(settings: Dict[str, str], program: str) -> bool:
-    return settings.get(f"{program}_sasl_auth_enable", "").lower() == "yes"
+    return is_yes(settings, f"{program}_sasl_auth_enable")
 
 
 def judge(reply: Reply, settings: Dict[str, str], program: str) -> Trial:
@@ -87,7 +87,7 @@ def judge(reply: Reply, settings: Dict[str, str], program: str) -> Trial:
     elif envelope:
         trial = judge_envelope(reason, envelope.group(1), envelope.group(2))
         # The probe's sender may have no login, although those of real mail have one.
-        if settings.get(f"{program}_sender_dependent_authentication", "").lower() == "yes":
+        if is_yes(settings, f"{program}_sender_dependent_authentication"):
             trial = trial._replace(is_certain=False)
     else:
         trial = Trial(UNREACHABLE, reason) if NO_SESSION.match(reason) else Trial(REFUSED, reason, True)

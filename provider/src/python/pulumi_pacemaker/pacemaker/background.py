@@ -1,7 +1,6 @@
 """Runs work in a process that outlives the operation of its agent."""
 
 import os
-from pathlib import Path
 from typing import Callable
 
 
@@ -23,9 +22,3 @@ def spawn(announce: Callable[[], object], work: Callable[[], object]) -> None:
     with os.fdopen(reader, "rb") as pipe:
         if not pipe.read(1):
             raise ChildProcessError("the background process has not started")
-
-
-def replace(file: Path, text: str) -> None:
-    draft = file.with_name(f"{file.name}.draft")
-    draft.write_text(text)
-    draft.rename(file)

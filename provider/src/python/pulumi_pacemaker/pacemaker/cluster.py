@@ -9,8 +9,8 @@ from typing import Dict, Iterable, Iterator, List, Optional, Set
 from xml.etree import ElementTree
 
 from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.base.library import shell_library
 from pulumi_pacemaker.base.limits import SCRATCH
+from pulumi_pacemaker.base.tools import shell_library
 from pulumi_pacemaker.pacemaker import serving
 
 COMMAND_TIMEOUT_SECONDS = 15

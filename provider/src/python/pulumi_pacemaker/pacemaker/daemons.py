@@ -14,8 +14,10 @@ import syslog
 import time
 from typing import Dict, Set
 
+from pulumi_pacemaker.base.files import read_text
 from pulumi_pacemaker.base.log import log
-from pulumi_pacemaker.base.owners import Process, output_of, owners_in, read_text
+from pulumi_pacemaker.base.owners import Process, owners_in
+from pulumi_pacemaker.base.tools import output_of
 
 ANSWER_SECONDS = 5
 

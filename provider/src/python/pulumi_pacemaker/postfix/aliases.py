@@ -4,8 +4,9 @@ import os
 from typing import List
 
 from pulumi_pacemaker.base.distributions import of_any_distribution
+from pulumi_pacemaker.base.files import is_missing
 from pulumi_pacemaker.postfix.configuration import items
-from pulumi_pacemaker.postfix.digests import BUILT, Use, is_missing
+from pulumi_pacemaker.postfix.digests import BUILT, Use
 
 
 def built_at_start(folder: str, alias_database: str) -> List[Use]:

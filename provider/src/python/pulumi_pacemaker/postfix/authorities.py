@@ -9,7 +9,8 @@ import re
 from typing import Dict, Iterable, Iterator, List, Optional, Set, Tuple
 
 from pulumi_pacemaker.base.distributions import of_any_distribution, own_distribution
-from pulumi_pacemaker.postfix.routing import Routing, Settings, read_start
+from pulumi_pacemaker.postfix.configuration import is_yes
+from pulumi_pacemaker.postfix.routing import Routing, Settings, read_lines
 
 CERTIFICATE = re.compile(r"-----BEGIN (?:TRUSTED )?CERTIFICATE-----([^-]*)-----END")
 # The extension basicConstraints with CA:TRUE, in DER.
@@ -44,9 +45,9 @@ def client_reason(program: str, settings: Settings, routing: Routing) -> Optiona
 
 def server_reason(settings: Settings) -> Optional[str]:
     """To ask for a client's certificate has no effect, unless something depends on who has signed it."""
-    if settings.get("smtpd_tls_req_ccert", "").lower() == "yes":
+    if is_yes(settings, "smtpd_tls_req_ccert"):
         return "smtpd_tls_req_ccert"
-    if settings.get("smtpd_tls_ask_ccert", "").lower() != "yes":
+    if not is_yes(settings, "smtpd_tls_ask_ccert"):
         return None
     return "smtpd_tls_ask_ccert" if any("permit_tls_all_clientcerts" in one for one in settings.values()) else None
 
@@ -62,7 +63,7 @@ def certificates_in(text: str) -> Iterator[Tuple[str, bytes]]:
 
 def read_all(paths: Iterable[str], routing: Routing) -> Certificates:
     """Raises OSError if a file cannot be read, because its authorities are then not known to be missing."""
-    texts = [routing.declared[path] if path in routing.declared else read_start(path) for path in paths]
+    texts = [routing.declared[path] if path in routing.declared else read_lines(path).content for path in paths]
     return dict(certificates_in("\n".join(texts)))
 
 
@@ -82,7 +83,7 @@ def files_matching(patterns: Iterable[str]) -> List[str]:
 def stores_of(program: str, settings: Settings) -> Set[Tuple[str, str]]:
     """The files and folders of the authorities, each with the ending of its parameter."""
     stores = {(kind, settings.get(f"{program}_tls_{kind}", "")) for kind in ("CAfile", "CApath")}
-    if any(path for _, path in stores) and settings.get("tls_append_default_CA", "").lower() == "yes":
+    if any(path for _, path in stores) and is_yes(settings, "tls_append_default_CA"):
         stores.add(("CAfile", own_distribution()["authorityBundles"][0]))
     return {(kind, os.path.normpath(path)) for kind, path in stores if path.startswith("/")}
 

@@ -6,9 +6,10 @@ import re
 import socket
 import subprocess
 import tempfile
-from typing import Dict, List, NamedTuple, Optional, Sequence, Set
+from typing import Dict, List, NamedTuple, Optional, Sequence, Set, Tuple
 
-from pulumi_pacemaker.base.limits import scaled
+from pulumi_pacemaker.base.files import backdate
+from pulumi_pacemaker.base.tools import checked_output
 
 PARAMETERS = [
     "compatibility_level",
@@ -34,6 +35,8 @@ PARAMETERS = [
 ]
 
 
+# The parameters that send a whole class of mail to one transport.
+TRANSPORT_PARAMETERS = re.compile(r"content_filter|(default|relay|virtual|local|mailbox|fallback)_transport")
 # postconf does not open the file of a table whose type ends like this.
 UNOPENED = "-unopened"
 
@@ -62,8 +65,7 @@ class Configuration(NamedTuple):
 
 
 def postconf(folder: str, *arguments: str) -> List[str]:
-    argv = ["/usr/sbin/postconf", "-c", folder, *arguments]
-    output = subprocess.check_output(argv, stderr=subprocess.PIPE, timeout=scaled(20))
+    output = checked_output("/usr/sbin/postconf", "-c", folder, *arguments, seconds=20)
     return [line for line in output.decode("utf-8", "surrogateescape").split("\n") if line]
 
 
@@ -112,8 +114,7 @@ def read_despite_tables(folder: str, also: Sequence[str], master: Optional[bytes
                 database = rb"\b(ldap|memcache|mongodb|mysql|pgsql|sqlite)(?=:)"
                 content = master if master and name == "master.cf" else source.read()
                 target.write(re.sub(database, rb"\1" + UNOPENED.encode(), content))
-            # Postfix waits until a file that was just written is a second old.
-            os.utime(os.path.join(copy, name), (0, 0))
+            backdate(os.path.join(copy, name))
         return read_configuration(folder, copy, also)
 
 
@@ -123,6 +124,15 @@ def assignments(lines: List[str]) -> Dict[str, str]:
 
 def items(value: str) -> List[str]:
     return re.findall(r"[^\s,]+", value)
+
+
+def is_yes(settings: Dict[str, str], name: str) -> bool:
+    return settings.get(name, "").lower() == "yes"
+
+
+def all_settings(configuration: Configuration) -> Set[Tuple[str, str]]:
+    """Each name and value that any service has."""
+    return {pair for service in configuration.services for pair in service.settings.items()}
 
 
 def seconds_of(value: str, default: int) -> int:
@@ -173,6 +183,10 @@ def port_number(port: str) -> Optional[int]:
 def ports_of(configuration: Configuration) -> List[int]:
     names = [one.name for one in configuration.services if one.type == "inet"]
     return sorted({port for port in (port_number(name.rpartition(":")[2]) for name in names) if port})
+
+
+def loopback_of(settings: Dict[str, str]) -> str:
+    return "127.0.0.1" if has_ipv4(settings) else "::1"
 
 
 def has_ipv4(settings: Dict[str, str]) -> bool:

@@ -7,8 +7,9 @@ import re
 import subprocess
 from typing import Dict, Iterator, List, NamedTuple, Optional, Sequence, Set, Tuple
 
-from pulumi_pacemaker.base.limits import scaled
+from pulumi_pacemaker.base.files import is_missing
 from pulumi_pacemaker.base.opening import NO_USERS, Opened, Refused, Users, describe_users, open_regular, path_for_tools
+from pulumi_pacemaker.base.tools import checked_output
 from pulumi_pacemaker.base.written import MAX_REREAD_BYTES, recorded_digest
 from pulumi_pacemaker.postfix.planned import logical_lines
 
@@ -76,23 +77,11 @@ def sha256(text: str) -> str:
     return hashlib.sha256(text.encode("utf-8", "surrogateescape")).hexdigest()
 
 
-def sha256_of_file(opened: Opened) -> str:
+def sha256_of_file(opened: Opened, limit: int) -> str:
     digest = hashlib.sha256()
-    for block in opened.blocks(opened.status.st_size):
+    for block in opened.blocks(limit):
         digest.update(block)
     return digest.hexdigest()
-
-
-def is_missing(path: str) -> bool:
-    """A file in a folder that this user may not search is not known to be missing."""
-    try:
-        os.stat(path)
-    except OSError as error:
-        return isinstance(error, (FileNotFoundError, NotADirectoryError))
-    except ValueError:
-        # A list may name a path with a null byte.
-        return True
-    return False
 
 
 class Digester:
@@ -160,7 +149,7 @@ class Digester:
                 return {"source": [recorded]}, text
             self.count(opened)
             if opened.status.st_size > MAX_PARSED_BYTES:
-                digests["source"] = [sha256_of_file(opened)]
+                digests["source"] = [sha256_of_file(opened, opened.status.st_size)]
             else:
                 content = opened.read(MAX_PARSED_BYTES).decode("utf-8", "surrogateescape")
                 text = Text(content, opened.authors)
@@ -209,8 +198,7 @@ class Digester:
                     return None
                 self.count(opened)
                 table = path_for_tools(opened, self.tools_folder, ending)[: -len(ending)]
-            argv = ["/usr/sbin/postmap", "-c", self.tools_folder, "-s", f"{use.kind}:{table}"]
-            output = subprocess.check_output(argv, stderr=subprocess.DEVNULL, timeout=scaled(10))
+            output = checked_output("/usr/sbin/postmap", "-c", self.tools_folder, "-s", f"{use.kind}:{table}")
             lines = output.decode("utf-8", "surrogateescape").split("\n")
             # postalias adds the time and the host name, for NIS.
             return Text("\n".join(line for line in lines if not line.startswith("YP_")), opened.authors)

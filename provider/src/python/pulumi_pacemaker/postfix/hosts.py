@@ -9,10 +9,9 @@ import time
 from typing import Dict, Iterator, List, Sequence, Set, Tuple
 
 from pulumi_pacemaker.base.limits import scaled
-from pulumi_pacemaker.postfix.configuration import items
+from pulumi_pacemaker.postfix.configuration import TRANSPORT_PARAMETERS, is_yes, items
 from pulumi_pacemaker.postfix.routing import MAX_NAMES, Routing, Settings, key_of
 
-TRANSPORT_PARAMETERS = re.compile(r"content_filter|(default|relay|virtual|local|mailbox|fallback)_transport")
 TRANSPORT_TABLES = (
     "transport_maps",
     "sender_dependent_default_transport_maps",
@@ -25,7 +24,7 @@ MAX_RESOLVED_NAMES = 50
 def lookups_of(program: str, settings: Settings) -> Set[str]:
     """The ways in which an SMTP or LMTP client finds a host. Only "native" reads /etc/hosts."""
     level = settings.get(f"{program}_dns_support_level", "").lower()
-    if level == "disabled" or (not level and settings.get("disable_dns_lookups", "").lower() == "yes"):
+    if level == "disabled" or (not level and is_yes(settings, "disable_dns_lookups")):
         return {"native"}
     return set(items(settings.get(f"{program}_host_lookup", "").lower()))
 

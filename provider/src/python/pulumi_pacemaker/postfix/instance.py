@@ -1,14 +1,11 @@
 """Locates the Postfix instance of a systemd unit."""
 
-import os
 import re
-import subprocess
 from functools import partial
 from typing import Optional
 
 from pulumi_pacemaker.base.cache import Cache, stamp_of
-from pulumi_pacemaker.base.library import shell_library
-from pulumi_pacemaker.base.limits import scaled
+from pulumi_pacemaker.base.tools import last_line, shell_library
 
 
 def folder_of(unit: str, cache: Cache) -> Optional[str]:
@@ -27,8 +24,3 @@ def stamp_of_configuration(folder: str) -> object:
 def setting(folder: str, name: str, cache: Cache) -> str:
     read = partial(last_line, "postconf", "-c", folder, "-omynetworks=", "-hx", name)
     return cache.get(name, stamp_of_configuration(folder), read)
-
-
-def last_line(*argv: str) -> str:
-    output = subprocess.check_output(argv, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, timeout=scaled(10))
-    return os.fsdecode(output).splitlines()[-1]

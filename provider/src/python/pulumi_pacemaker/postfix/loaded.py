@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 from typing import Optional
 
-from pulumi_pacemaker.base.owners import all_processes, read_text
+from pulumi_pacemaker.base.owners import children_of, stat_fields
 from pulumi_pacemaker.postfix.master import master_of
 
 CLOCK_BOOTTIME = 7
@@ -15,8 +15,8 @@ CLOCK_BOOTTIME = 7
 def seconds_since_load(queue: str) -> float:
     """A reload replaces qmgr. It is also replaced for other reasons, so the real time may be longer."""
     master = master_of(queue)
-    managers = [one for one in all_processes() if master and one.parent == master.pid and one.name.endswith("qmgr")]
-    starts = [read_text(f"/proc/{one.pid}/stat").rpartition(")")[2].split()[19:20] for one in managers]
+    managers = [one for one in children_of(master) if one.name.endswith("qmgr")] if master else []
+    starts = [stat_fields(one.pid)[19:20] for one in managers]
     now = time.clock_gettime(CLOCK_BOOTTIME)
     return min((now - int(ticks) / os.sysconf("SC_CLK_TCK") for one in starts for ticks in one), default=0)
 

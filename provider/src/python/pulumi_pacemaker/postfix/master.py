@@ -4,7 +4,8 @@ import os
 import re
 from typing import NamedTuple, Optional
 
-from pulumi_pacemaker.base.owners import Process, read_processes, read_text
+from pulumi_pacemaker.base.files import read_text
+from pulumi_pacemaker.base.owners import Process, read_processes, stat_fields
 
 CAP_KILL = 5
 # A master that works needs far less processor time between two waits or forks.
@@ -37,7 +38,7 @@ def may_signal_children(master: Process) -> bool:
 
 def activity_of(process: Optional[Process]) -> Optional[Activity]:
     """Returns None unless the process runs, or waits for a processor."""
-    fields = read_text(f"/proc/{process.pid}/stat").rpartition(")")[2].split() if process else []
+    fields = stat_fields(process.pid) if process else []
     if not process or fields[:1] != ["R"]:
         return None
     seconds = (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")

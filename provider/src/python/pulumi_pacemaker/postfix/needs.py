@@ -93,11 +93,10 @@ def sample_of(path: str) -> List[str]:
     """The first entries of a list or of a table's source. A file that cannot be read has none."""
     try:
         with open_regular(path) as opened:
-            content = opened.read(SAMPLE_BYTES)
+            content = opened.read_whole_lines(SAMPLE_BYTES)
     except OSError:
         return []
-    whole = content.rpartition(b"\n")[0] if opened.status.st_size > SAMPLE_BYTES else content
-    lines = [line.decode("utf-8", "replace").strip() for line in whole.splitlines()[:SAMPLE_LINES]]
+    lines = [line.decode("utf-8", "replace").strip() for line in content.splitlines()[:SAMPLE_LINES]]
     return [line for line in lines if line and not line.startswith("#")]
 
 

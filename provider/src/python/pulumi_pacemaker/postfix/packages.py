@@ -4,7 +4,7 @@ import re
 from typing import Collection, Dict, Iterator, List, Sequence, Tuple
 
 from pulumi_pacemaker.base.distributions import distributions, own_distribution
-from pulumi_pacemaker.postfix.digests import is_missing
+from pulumi_pacemaker.base.files import is_missing
 from pulumi_pacemaker.postfix.sasl import mechanism_package
 
 TABLE_TYPE = re.compile(r"(?:^|(?<=[\s,{!:]))([a-z]+):")

@@ -4,6 +4,7 @@ import os
 import re
 from typing import Dict, List, Optional
 
+from pulumi_pacemaker.base.files import backdate
 from pulumi_pacemaker.base.opening import read_regular
 from pulumi_pacemaker.postfix.temporary import without_temporary
 
@@ -24,15 +25,14 @@ def logical_lines(text: str) -> List[str]:
     return lines
 
 
-def read_text(path: str) -> str:
+def read_config_file(path: str) -> str:
     return read_regular(path, MAX_TEXT_BYTES).decode("utf-8", "surrogateescape")
 
 
 def write_lines(path: str, lines: List[str]) -> None:
     with open(path, "wb") as file:
         file.write("".join(line + "\n" for line in lines).encode("utf-8", "surrogateescape"))
-    # Postfix waits until a file that was just written is a second old.
-    os.utime(path, (0, 0))
+    backdate(path)
 
 
 def write_copy(
@@ -42,7 +42,8 @@ def write_copy(
 
     def lines_of(name: str) -> List[str]:
         path = os.path.join(folder, name)
-        return logical_lines((files[path] if path in files else without_temporary(read_text(path))).lstrip("\ufeff"))
+        text = files[path] if path in files else without_temporary(read_config_file(path))
+        return logical_lines(text.lstrip("\ufeff"))
 
     parameters = [line for line in lines_of("main.cf") if line.partition("=")[0].strip() not in main]
     parameters += [f"{name} = {value}" for name, value in main.items() if value is not None]

@@ -7,10 +7,10 @@ import pwd
 import signal
 import socket
 import subprocess
-from typing import Dict, List, NamedTuple, Tuple
+from typing import Dict, List, NamedTuple, Optional, Tuple
 
 from pulumi_pacemaker.base.limits import scaled
-from pulumi_pacemaker.postfix.servers import Server, sockets_of
+from pulumi_pacemaker.postfix.servers import Address, Server, sockets_of
 
 CONNECT_SECONDS = scaled(3)
 # This includes the lookup of a name, and each of its addresses.
@@ -42,6 +42,23 @@ class Origin(NamedTuple):
     addresses: List[str]
 
 
+def connect(address: Address, seconds: Optional[float] = None, source: Optional[str] = None) -> socket.socket:
+    """Without `seconds`, the connection has no time limit."""
+    if not isinstance(address, str):
+        return socket.create_connection(address, seconds, (source, 0) if source else None)
+    connection = socket.socket(socket.AF_UNIX)
+    connection.settimeout(seconds)
+    connection.connect(address)
+    return connection
+
+
+def wake(address: Address, request: bytes, seconds: Optional[float] = None) -> None:
+    """Sends qmgr or pickup a trigger. The daemon closes the connection once it has started and read the request."""
+    with connect(address, seconds) as connection:
+        connection.sendall(request)
+        connection.recv(1)
+
+
 def reach_all(servers: List[Server], origin: Origin) -> Dict[Server, Outcome]:
     """Tries the servers at the same time. Each attempt is a process, because it gives up its rights."""
     targets = {server: server._replace(client="", is_optional=False) for server in servers}
@@ -68,7 +85,7 @@ def start_attempt(server: Server, origin: Origin) -> int:
 def reach(server: Server, origin: Origin) -> Outcome:
     sockets = sockets_of(server)
     if not sockets:
-        return look_up(server.endpoint, origin.folder)
+        return Outcome.DOWN_HERE if lookup_error(server.endpoint, origin.folder) else Outcome.ANSWERS
     outcomes = [reach_port(one, origin) for one in sockets if not isinstance(one, str)]
     paths = [one for one in sockets if isinstance(one, str)]
     return min(outcomes + ([reach_paths(paths, server, origin)] if paths else []))
@@ -76,7 +93,7 @@ def reach(server: Server, origin: Origin) -> Outcome:
 
 def reach_port(address: Tuple[str, int], origin: Origin) -> Outcome:
     try:
-        socket.create_connection(address, CONNECT_SECONDS).close()
+        connect(address, CONNECT_SECONDS).close()
         return Outcome.ANSWERS
     except (OSError, UnicodeError):
         return Outcome.DOWN_HERE if is_this_node(address[0], origin) else Outcome.DOWN_ELSEWHERE
@@ -121,28 +138,21 @@ def reach_paths(paths: List[str], server: Server, origin: Origin) -> Outcome:
 
 def listens(path: str) -> bool:
     try:
-        with socket.socket(socket.AF_UNIX) as connection:
-            connection.settimeout(CONNECT_SECONDS)
-            connection.connect(path)
+        connect(path, CONNECT_SECONDS).close()
     except OSError as error:
         # A busy server has a full backlog.
         return isinstance(error, BlockingIOError)
     return True
 
 
-def look_up(table: str, folder: str) -> Outcome:
-    return Outcome.DOWN_HERE if lookup_error(table, folder) else Outcome.ANSWERS
-
-
-def lookup_error(table: str, folder: str) -> bytes:
+def lookup_error(table: str, folder: str) -> str:
     """What postmap prints if it cannot look up a key, and otherwise nothing."""
     messages = lookup_messages(table, folder)
     # The exit code is 1 both for a key that is not found and for an error.
-    return messages if b"fatal: " in messages else b""
+    return messages if "fatal: " in messages else ""
 
 
-def lookup_messages(table: str, folder: str) -> bytes:
-    lookup = subprocess.run(
-        ["/usr/sbin/postmap", "-c", folder, "-q", LOOKUP_KEY, table], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE
-    )
-    return lookup.stderr
+def lookup_messages(table: str, folder: str) -> str:
+    # Standard input stays open: intake/lookups.py passes the settings of a database in it.
+    argv = ["/usr/sbin/postmap", "-c", folder, "-q", LOOKUP_KEY, table]
+    return os.fsdecode(subprocess.run(argv, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE).stderr)

@@ -1,6 +1,5 @@
 """Tells a next hop's refusal of the node from that of a recipient or a message, by the rules of postfix/refusals.ts."""
 
-import contextlib
 import json
 import os
 import pkgutil
@@ -8,7 +7,7 @@ import re
 from pathlib import Path
 from typing import List, Sequence, Tuple
 
-from pulumi_pacemaker.base.owners import read_text
+from pulumi_pacemaker.base.files import read_text, remove
 from pulumi_pacemaker.postfix.temporary import read_main, set_temporary, without_temporary
 
 CONDITION = "a next hop refuses this node"
@@ -47,5 +46,16 @@ def keep_refused(folder: str, servers: Sequence[str]) -> None:
         return
     set_temporary(folder, CONDITION, {})
     if path not in read_main(folder):
-        with contextlib.suppress(FileNotFoundError):
-            os.remove(path)
+        remove(Path(path))
+
+
+def recipient_table() -> str:
+    """The delivery status filter of an automatic drain, which returns mail only because of its recipient.
+
+    It makes every failure temporary, except a server's refusal of the recipient. That is left to the node's own filter.
+    A refused text is kept too, because the active node might get another answer.
+    """
+    listed, keep = rules(), "/^[45](.*)$/ 4$1"
+    cases = [f"if /{pattern}/\n{keep}\nendif" if is_kept else f"if !/{pattern}/" for pattern, is_kept in listed]
+    ends = ["endif" for _, is_kept in listed if not is_kept]
+    return "\n".join([r"if !/^5.* said: .*\(in reply to RCPT TO command\)$/", keep, "endif", *cases, keep, *ends])

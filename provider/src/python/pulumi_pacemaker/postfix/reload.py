@@ -11,7 +11,8 @@ import time
 from typing import Dict, List, Optional, Set, Tuple
 
 from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.base.owners import Process, all_processes, read_text
+from pulumi_pacemaker.base.files import read_text
+from pulumi_pacemaker.base.owners import Process, children_of
 from pulumi_pacemaker.postfix.configuration import (
     Configuration,
     label,
@@ -45,7 +46,7 @@ def service_of(argv: List[str]) -> Optional[Identity]:
 
 
 def end_processes(master: Process, kept: Set[Identity]) -> None:
-    for child in (one for one in all_processes() if one.parent == master.pid):
+    for child in children_of(master):
         service = service_of(read_text(f"/proc/{child.pid}/cmdline").split("\0"))
         if service and service not in kept:
             with contextlib.suppress(ProcessLookupError):

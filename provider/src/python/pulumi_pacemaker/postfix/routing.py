@@ -1,13 +1,12 @@
 """Reads where a configuration sends mail, from its parameters, its services and the entries of its tables."""
 
-import hashlib
 import os
 import re
 from typing import Collection, Dict, Iterator, List, NamedTuple, Sequence, Tuple
 
 from pulumi_pacemaker.base.opening import NO_USERS, Irregular, Users, open_regular
 from pulumi_pacemaker.postfix.configuration import items
-from pulumi_pacemaker.postfix.digests import MAX_FOREIGN_BYTES, MAX_PARSED_BYTES, ORDERED, UNORDERED, Text
+from pulumi_pacemaker.postfix.digests import MAX_FOREIGN_BYTES, MAX_PARSED_BYTES, ORDERED, UNORDERED, Text, sha256
 from pulumi_pacemaker.postfix.planned import logical_lines
 
 Settings = Dict[str, str]
@@ -29,22 +28,16 @@ class Table(NamedTuple):
 
 def key_of(name: str) -> str:
     """Stands for a name from a table, which must not leave the node."""
-    return hashlib.sha256(name.encode("utf-8", "surrogateescape")).hexdigest()[:16]
+    return sha256(name)[:16]
 
 
 def read_lines(path: str, named_by: Users = NO_USERS) -> Text:
     """Returns the whole lines within the limit. What is missing, or is not a regular file, has none."""
     try:
         with open_regular(path, named_by) as opened:
-            content = opened.read(MAX_PARSED_BYTES)
+            return Text(opened.read_whole_lines(MAX_PARSED_BYTES).decode("utf-8", "surrogateescape"), opened.authors)
     except (FileNotFoundError, NotADirectoryError, Irregular):
         return Text("")
-    whole = content.rpartition(b"\n")[0] if opened.status.st_size > MAX_PARSED_BYTES else content
-    return Text(whole.decode("utf-8", "surrogateescape"), opened.authors)
-
-
-def read_start(path: str) -> str:
-    return read_lines(path).content
 
 
 def entry_in(line: str, table_type: str) -> Entry:

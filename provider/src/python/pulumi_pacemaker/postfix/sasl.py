@@ -7,8 +7,8 @@ import re
 from typing import Dict, List, Optional, Set, Tuple
 
 from pulumi_pacemaker.base.distributions import distributions, of_any_distribution, own_distribution
-from pulumi_pacemaker.postfix.digests import is_missing
-from pulumi_pacemaker.postfix.planned import read_text
+from pulumi_pacemaker.base.files import is_missing
+from pulumi_pacemaker.postfix.planned import read_config_file
 
 # The plugin of each mechanism, except for the variants of SCRAM and GS2.
 PLUGINS = {
@@ -51,7 +51,7 @@ def listed_mechanisms(program: str, settings: Dict[str, str], declared: Dict[str
     if program == "smtpd" and not text:
         path = server_files(settings, declared)[-1]
         with contextlib.suppress(OSError):
-            content = declared[path] if path in declared else read_text(path)
+            content = declared[path] if path in declared else read_config_file(path)
             text = " ".join(re.findall(r"(?m)^\s*mech_list:(.*)", content)[:1])
     return re.findall(r"[^\s,]+", text.lower())
 

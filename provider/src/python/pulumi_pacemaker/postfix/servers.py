@@ -8,6 +8,7 @@ from pulumi_pacemaker.postfix.configuration import (
     Configuration,
     Service,
     is_chrooted,
+    is_yes,
     items,
     label,
     port_number,
@@ -17,6 +18,8 @@ from pulumi_pacemaker.postfix.configuration import (
 DATABASE = r"\b(?:ldap[is]?|memcache|mongodb|mysql|nis|nisplus|pgsql|socketmap|sqlite|tcp):[^\s,(){}]*[^\s,(){}:]"
 # An item of a list: an endpoint, or an endpoint and its settings in braces.
 ENDPOINT = r"(?:\{\s*([^\s,{}]+)((?:[^{}]|\{[^{}]*\})*)\}|([^\s,{}]+))"
+# The path of a socket, or a host and a port.
+Address = Union[str, Tuple[str, int]]
 
 
 class Server(NamedTuple):
@@ -68,7 +71,7 @@ def milters_in(text: str, service: Service) -> Iterator[Server]:
 
 def sasl_servers(service: Service) -> Iterator[Server]:
     settings = service.settings
-    if settings.get("smtpd_sasl_auth_enable", "").lower() == "yes" and settings["smtpd_sasl_type"] == "dovecot":
+    if is_yes(settings, "smtpd_sasl_auth_enable") and settings["smtpd_sasl_type"] == "dovecot":
         yield Server("sasl", settings["smtpd_sasl_path"], label(service), is_chrooted(service))
 
 
@@ -122,7 +125,7 @@ def destination_of(transport: Service, next_hop: str) -> str:
     is_host = (
         program == "lmtp"
         or re.match(r"\[|(localhost|[\d.]+)(:|$)", next_hop)
-        or settings.get("disable_dns_lookups", "").lower() == "yes"
+        or is_yes(settings, "disable_dns_lookups")
         or settings.get("smtp_dns_support_level") == "disabled"
     )
     if not is_host:
@@ -140,7 +143,7 @@ def databases(service: Service, configuration: Configuration) -> Iterator[Server
             yield Server("database", table)
 
 
-def sockets_of(server: Server) -> List[Union[str, Tuple[str, int]]]:
+def sockets_of(server: Server) -> List[Address]:
     """The paths, or hosts and ports, of which one must answer. A database with a client library has none."""
     endpoint = server.endpoint
     if server.kind == "database":
@@ -149,7 +152,7 @@ def sockets_of(server: Server) -> List[Union[str, Tuple[str, int]]]:
     return [parse_socket(one) for one in items(endpoint)]
 
 
-def parse_socket(endpoint: str) -> Union[str, Tuple[str, int]]:
+def parse_socket(endpoint: str) -> Address:
     name = re.sub(r"^(inet|unix|local):", "", endpoint)
     host, colon, port = name.rpartition(":")
     if endpoint.startswith(("unix:", "local:")) or "/" in name or not (colon or port.isdigit()):

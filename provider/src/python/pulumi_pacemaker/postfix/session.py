@@ -4,10 +4,12 @@ import re
 import socket
 import ssl
 import time
-from typing import List, NamedTuple, Optional, Tuple, Union
+from typing import List, NamedTuple, Optional
 
 from pulumi_pacemaker.base.limits import ADVICE, scaled
-from pulumi_pacemaker.postfix.configuration import Service
+from pulumi_pacemaker.postfix.configuration import Service, is_yes
+from pulumi_pacemaker.postfix.reach import connect
+from pulumi_pacemaker.postfix.servers import Address
 
 # This includes the delay of postscreen's greeting, which is 6 s by default.
 REPLY_SECONDS = scaled(20)
@@ -18,8 +20,6 @@ MOST_REPLY_BYTES = 65536
 SERVER_PROBLEM = re.compile(
     r"4(21|51|52)[ -]4\.3\.[015] |4(21|51)[ -].*(Service unavailable - try again later|Server closing connection)"
 )
-
-Address = Union[str, Tuple[str, int]]
 
 
 class Fault(NamedTuple):
@@ -58,7 +58,7 @@ class Session:
             self.converse()
         except OSError as error:
             # We have no certificate to show to a service that requires one.
-            if not (self.is_encrypting and self.is_on("smtpd_tls_req_ccert")):
+            if not (self.is_encrypting and is_yes(self.service.settings, "smtpd_tls_req_ccert")):
                 self.faults.append(self.fault_of(error))
         try:
             # postscreen takes a command before the end of the greeting for the mark of a spammer.
@@ -75,17 +75,8 @@ class Session:
         advice = f". {ADVICE}" if ADVICE and isinstance(error, socket.timeout) else ""
         return Fault(self.step, f"{self.step}: {error}{advice}", error)
 
-    def is_on(self, parameter: str) -> bool:
-        return self.service.settings[parameter].lower() == "yes"
-
     def connect(self) -> None:
-        if isinstance(self.address, str):
-            self.connection = socket.socket(socket.AF_UNIX)
-            self.connection.settimeout(self.reply_seconds)
-            self.connection.connect(self.address)
-        else:
-            source = (self.source, 0) if self.source else None
-            self.connection = socket.create_connection(self.address, self.reply_seconds, source)
+        self.connection = connect(self.address, self.reply_seconds, self.source)
 
     def converse(self) -> None:
         offered = self.introduce()
@@ -96,7 +87,7 @@ class Session:
         """Reads the greeting and sends EHLO. Returns the reply, or nothing if one of the two is a refusal."""
         if self.service.settings[self.service.program + "_upstream_proxy_protocol"]:
             self.send_proxy_header()
-        if self.service.program == "smtpd" and self.is_on("smtpd_tls_wrappermode"):
+        if self.service.program == "smtpd" and is_yes(self.service.settings, "smtpd_tls_wrappermode"):
             self.encrypt()
         greeting = self.await_greeting()
         self.greeting = greeting[-1]

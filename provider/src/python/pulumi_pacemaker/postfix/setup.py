@@ -12,12 +12,13 @@ import tempfile
 from typing import Any, Dict, Iterator, List
 
 from pulumi_pacemaker.base.distributions import distributions
+from pulumi_pacemaker.base.files import is_missing
+from pulumi_pacemaker.base.tools import last_line
 from pulumi_pacemaker.postfix.aliases import built_at_start
 from pulumi_pacemaker.postfix.configuration import assignments, postconf
-from pulumi_pacemaker.postfix.digests import Digester, Use, is_missing, named_uses
-from pulumi_pacemaker.postfix.instance import last_line
+from pulumi_pacemaker.postfix.digests import Digester, Use, named_uses
 from pulumi_pacemaker.postfix.packages import cyrus_users, find_needs
-from pulumi_pacemaker.postfix.planned import read_text, write_copy, write_lines
+from pulumi_pacemaker.postfix.planned import read_config_file, write_copy, write_lines
 from pulumi_pacemaker.postfix.routing import Routing
 from pulumi_pacemaker.postfix.sasl import server_files
 from pulumi_pacemaker.postfix.surroundings import find_surroundings
@@ -47,7 +48,8 @@ def read_indirect(effective: Dict[str, str], declared: Dict[str, str]) -> Dict[s
     path = effective.get("myorigin", "")
     if path.startswith("/"):
         with contextlib.suppress(OSError):
-            return {"myorigin": (declared[path] if path in declared else read_text(path)).partition("\n")[0].strip()}
+            text = declared[path] if path in declared else read_config_file(path)
+            return {"myorigin": text.partition("\n")[0].strip()}
     return {}
 
 
@@ -55,7 +57,7 @@ def read_rollouts(records: str, folder: str) -> Iterator[Dict[str, object]]:
     """Reads the revisions (cluster/nodes/fileRevisions.ts) of the resources that configure this instance."""
     for path in sorted(glob.glob(records)):
         with contextlib.suppress(OSError):
-            revision, _, rest = read_text(path).partition("\n")
+            revision, _, rest = read_config_file(path).partition("\n")
             if f"postfix={folder}" in revision.split():
                 yield {
                     "perNode": rest.split()[1:] if rest.startswith("per-node:") else None,

@@ -14,12 +14,12 @@ import os
 import pwd
 import re
 import stat
-import subprocess
 import sys
 from pathlib import PurePosixPath
-from typing import Dict, List, NamedTuple, Optional, Tuple
+from typing import Dict, List, Optional, Tuple
 
-from pulumi_pacemaker.base import owners
+from pulumi_pacemaker.base import tools
+from pulumi_pacemaker.base.files import read_text
 from pulumi_pacemaker.base.opening import (
     Irregular,
     Opened,
@@ -36,30 +36,16 @@ POSTCONF = "/usr/sbin/postconf"
 MAX_MASTER_BYTES = 16 << 20
 
 
-class Result(NamedTuple):
-    code: int
-    output: str
-    log: str
-
-
-def text_of(content: bytes) -> str:
-    return content.decode("utf-8", "surrogateescape")
-
-
-def run(*argv: str) -> Result:
-    environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C"}
+def run(*argv: str) -> tools.Result:
     try:
-        done = subprocess.run(
-            argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=environment, check=False
-        )
+        return tools.run(*argv, env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C"})
     except FileNotFoundError:
-        return Result(127, "", "")
-    return Result(done.returncode, text_of(done.stdout), text_of(done.stderr))
+        return tools.Result(127, "", "")
 
 
-def read_text(path: str) -> Optional[str]:
+def read_master() -> Optional[str]:
     try:
-        return text_of(read_regular(path, MAX_MASTER_BYTES))
+        return read_regular(FOLDER + "/master.cf", MAX_MASTER_BYTES).decode("utf-8", "surrogateescape")
     except OSError:
         return None
 
@@ -77,7 +63,7 @@ def listeners() -> List[Dict[str, Optional[str]]]:
     units = {}
     for line in run("ss", "-Hlntxp").output.split("\n"):
         words, pid = line.split(), re.search(r"pid=(\d+)", line)
-        cgroup = owners.read_text(f"/proc/{pid.group(1)}/cgroup") if pid else None
+        cgroup = read_text(f"/proc/{pid.group(1)}/cgroup") if pid else None
         unit = re.search(r"/([^/\n]+)\.service$", cgroup or "", re.MULTILINE)
         if unit:
             units[words[4]] = unit.group(1)
@@ -93,12 +79,12 @@ def settings() -> Dict[str, object]:
     if not os.path.exists(POSTCONF) or not os.path.exists(FOLDER + "/main.cf"):
         return {"problem": "absent"}
     # postconf fails if it has to derive mynetworks while inet_interfaces names an address that is on another machine.
-    # So each of the two is read while the other is overridden. Each look also lacks the user's own parameters that
+    # So each of the two is read while the other is overridden. Each output also lacks the user's own parameters that
     # only the overridden one refers to.
     most = run(POSTCONF, "-n", "-o", "mynetworks=")
     rest = run(POSTCONF, "-n", "-o", "inet_interfaces=loopback-only")
     defaults = run(POSTCONF, "-d")
-    master = read_text(FOLDER + "/master.cf")
+    master = read_master()
     if most.code or rest.code or defaults.code or master is None:
         return {"problem": "unreadable"}
     unused = [set(re.findall(r"main\.cf: unused parameter: ([\w.-]+)=", one.log)) for one in (most, rest)]

@@ -14,16 +14,16 @@ import json
 import os
 import re
 import shutil
-import subprocess
 import sys
 import tempfile
 from typing import Dict, List, NamedTuple, Optional, Tuple
 
+from pulumi_pacemaker.base.files import backdate
+from pulumi_pacemaker.base.findings import OWN_WORDS
 from pulumi_pacemaker.base.opening import MAX_COPIED_BYTES, open_regular, path_for_tools, read_regular
+from pulumi_pacemaker.base.tools import run
 from pulumi_pacemaker.base.written import recorded_digest, recorded_origin
 
-# Starts a line that has no content of a file, and is therefore not censored: `ownWords` in model/files.ts.
-OWN_WORDS = "\x1e"
 MAX_FINDINGS = 20
 # A cdb table cannot be listed.
 LISTABLE = {"btree": ".db", "hash": ".db", "lmdb": ".lmdb"}
@@ -31,23 +31,9 @@ LISTABLE = {"btree": ".db", "hash": ".db", "lmdb": ".lmdb"}
 MAGIC_NUMBERS = {0x053162: "btree", 0x061561: "hash"}
 
 
-class Result(NamedTuple):
-    code: int
-    output: str
-    log: str
-
-
 class Finding(NamedTuple):
     line: Optional[int]
     reason: str
-
-
-def run(tool: str, *arguments: str) -> Result:
-    done = subprocess.run(
-        ["/usr/sbin/" + tool, *arguments], stdout=subprocess.PIPE, stderr=subprocess.PIPE, check=False
-    )
-    output, log = (text.decode("utf-8", "surrogateescape") for text in (done.stdout, done.stderr))
-    return Result(done.returncode, output, log)
 
 
 def write_configuration(scratch: str, main: bytes, *settings: str) -> None:
@@ -64,8 +50,7 @@ def write_configuration(scratch: str, main: bytes, *settings: str) -> None:
     path = os.path.join(scratch, "main.cf")
     with open(path, "wb") as file:
         file.write(main + b"\n" + "\n".join(overrides).encode() + b"\n")
-    # Postfix waits until a main.cf that was just written is a second old.
-    os.utime(path, (0, 0))
+    backdate(path)
 
 
 def read_bytes(path: str) -> bytes:
@@ -157,20 +142,20 @@ def build_buffer(table: str) -> str:
 def build(scratch: str, tool: str, table: str) -> int:
     path = table.split(":", 1)[1]
     # Without -o, the tool would become the owner of the source, who may not write into the folder.
-    result = run(tool, "-o", "-c", scratch, table)
+    result = run("/usr/sbin/" + tool, "-o", "-c", scratch, table)
     return report(path, findings(path, result.log, tool, True), result.log) or result.code
 
 
 def check(scratch: str, table: str) -> int:
     path = table.split(":", 1)[1]
     # Any lookup reads the whole table. A cidr table needs an address. The exit code 1 means "not found".
-    result = run("postmap", "-c", scratch, "-q", "127.0.0.1", table)
+    result = run("/usr/sbin/postmap", "-c", scratch, "-q", "127.0.0.1", table)
     return report(path, findings(path, result.log, "postmap", False), result.log) or int(result.code not in (0, 1))
 
 
 def entries(scratch: str, table: str) -> Optional[List[str]]:
     """The entries of a table, without the time and the host name that postalias adds for NIS."""
-    result = run("postmap", "-c", scratch, "-s", table)
+    result = run("/usr/sbin/postmap", "-c", scratch, "-s", table)
     lines = result.output.split("\n")
     kept = [line for line in lines if not line.startswith(("YP_LAST_MODIFIED\t", "YP_MASTER_NAME\t"))]
     return sorted(kept) if result.code == 0 else None
@@ -178,7 +163,7 @@ def entries(scratch: str, table: str) -> Optional[List[str]]:
 
 def alias_entries(scratch: str, kind: str, path: str) -> Optional[List[str]]:
     copy = shutil.copyfile(path, os.path.join(scratch, "aliases"))
-    result = run("postalias", "-o", "-c", scratch, f"{kind}:{copy}")
+    result = run("/usr/sbin/postalias", "-o", "-c", scratch, f"{kind}:{copy}")
     return entries(scratch, f"{kind}:{copy}") if result.code == 0 else None
 
 
@@ -229,12 +214,12 @@ def audit(scratch: str, tool: str, kind: str, path: str) -> Dict[str, object]:
     if source is None:
         return {"state": "unknown", "findings": []}
     if ending is None:
-        result = run("postmap", "-c", scratch, "-q", "127.0.0.1", f"{kind}:{source}")
+        result = run("/usr/sbin/postmap", "-c", scratch, "-q", "127.0.0.1", f"{kind}:{source}")
         found, state = findings(source, result.log, "postmap", False), "current"
     else:
         built = for_tools(scratch, path, ending)
         copy = shutil.copyfile(source, os.path.join(tempfile.mkdtemp(dir=scratch), "table"))
-        result = run(tool, "-o", "-c", scratch, f"{kind}:{copy}")
+        result = run("/usr/sbin/" + tool, "-o", "-c", scratch, f"{kind}:{copy}")
         found = findings(copy, result.log, tool, True)
         if not os.path.exists(path + ending):
             state = "unbuilt"
@@ -254,7 +239,7 @@ def perform(action: str, folder: str, *arguments: str) -> int:
     with tempfile.TemporaryDirectory(dir="/run" if os.access("/run", os.W_OK) else None) as scratch:
         if action == "compare":
             # The node's main.cf may be broken. Only this parameter decides which lines count, and how keys are folded.
-            utf8 = run("postconf", "-c", folder, "-o", "mynetworks=", "-x", "smtputf8_enable")
+            utf8 = run("/usr/sbin/postconf", "-c", folder, "-o", "mynetworks=", "-x", "smtputf8_enable")
             write_configuration(scratch, utf8.output.encode())
             return compare(scratch, list(arguments))
         settings = [build_buffer(arguments[1])] if action == "build" else []

@@ -15,9 +15,9 @@ import time
 from typing import Dict
 
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.files import read_text
 from pulumi_pacemaker.base.locks import lock
 from pulumi_pacemaker.base.log import log
-from pulumi_pacemaker.base.owners import read_text
 from pulumi_pacemaker.postfix.instance import setting
 from pulumi_pacemaker.postfix.master import master_of
 

@@ -5,7 +5,7 @@ import os
 import sys
 from typing import Dict, Iterator, List, Tuple
 
-from pulumi_pacemaker.postfix.configuration import Configuration, Service, label
+from pulumi_pacemaker.postfix.configuration import Configuration, Service, is_yes, label
 from pulumi_pacemaker.postfix.servers import Server, is_own_service, restriction_names, servers_of, sockets_of
 
 # Cyrus SASL has its own configuration file, which is not read. This is the socket that it uses by default.
@@ -34,7 +34,7 @@ def endpoints_of(server: Server, queue: str) -> Iterator[Dict[str, object]]:
 
 def uses_of(service: Service, configuration: Configuration) -> Iterator[Dict[str, object]]:
     settings = service.settings
-    has_sasl = service.program == "smtpd" and settings.get("smtpd_sasl_auth_enable", "").lower() == "yes"
+    has_sasl = service.program == "smtpd" and is_yes(settings, "smtpd_sasl_auth_enable")
     cyrus = [CYRUS] if has_sasl and settings["smtpd_sasl_type"] != "dovecot" else []
     for server in [*servers_of(service, configuration), *cyrus]:
         if server.endpoint.startswith("$") or is_own_service(server, configuration, is_local=True):

@@ -5,17 +5,13 @@ A SECRET is a parameter or a service whose value may have a password, of which t
 """
 
 import json
-import os
 import re
-import subprocess
 import sys
 from typing import Dict, List, NamedTuple, Set
 
-from pulumi_pacemaker.base.limits import scaled
-from pulumi_pacemaker.postfix.planned import logical_lines, read_text
-
-# Starts a line that is not censored: `ownWords` in model/files.ts.
-OWN_WORDS = "\x1e"
+from pulumi_pacemaker.base.findings import OWN_WORDS
+from pulumi_pacemaker.base.tools import run
+from pulumi_pacemaker.postfix.planned import logical_lines, read_config_file
 
 
 class Reference(NamedTuple):
@@ -28,14 +24,13 @@ def undefined_names(folder: str) -> Set[str]:
     """Asks postconf, which knows the variables of the daemons. It needs an override, and each hides one value."""
     names: Set[str] = set()
     for override in ("-omynetworks=", "-oinet_interfaces=loopback-only"):
-        argv = ["/usr/sbin/postconf", "-c", folder, override, "-n"]
-        done = subprocess.run(argv, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, timeout=scaled(20), check=False)
-        names.update(re.findall(r"(?m)\.cf: undefined parameter: (\w+)$", os.fsdecode(done.stderr)))
+        warnings = run("/usr/sbin/postconf", "-c", folder, override, "-n", seconds=20).log
+        names.update(re.findall(r"(?m)\.cf: undefined parameter: (\w+)$", warnings))
     return names
 
 
 def read_values(folder: str) -> Dict[str, str]:
-    main, master = (logical_lines(read_text(f"{folder}/{name}")) for name in ("main.cf", "master.cf"))
+    main, master = (logical_lines(read_config_file(f"{folder}/{name}")) for name in ("main.cf", "master.cf"))
     values = {name.strip(): value for name, _, value in (line.partition("=") for line in main)}
     # The variables in the command of pipe(8) are its own.
     return {**values, **{"/".join(line.split()[:2]): re.sub(r"\sargv=.*", "", line) for line in master}}

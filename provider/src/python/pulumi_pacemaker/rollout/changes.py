@@ -6,6 +6,7 @@ import shutil
 import tempfile
 from typing import Dict, List, Optional, Set, Tuple
 
+from pulumi_pacemaker.base.files import backdate
 from pulumi_pacemaker.postfix.configuration import Configuration, label, ports_of, read_despite_tables
 
 # By path: the file that will take its place, or None if it will be removed.
@@ -31,8 +32,7 @@ def read_both(folder: str, replacements: Replacements) -> Tuple[Configuration, C
         for name in ("main.cf", "master.cf"):
             path = os.path.join(folder, name)
             shutil.copyfile(sources.get(path) or path, os.path.join(copy, name))
-            # Postfix waits until a file that was just written is a second old.
-            os.utime(os.path.join(copy, name), (0, 0))
+            backdate(os.path.join(copy, name))
         return read_despite_tables(copy, [])
 
     with tempfile.TemporaryDirectory() as copy:

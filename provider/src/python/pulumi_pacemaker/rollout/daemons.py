@@ -5,16 +5,13 @@ import re
 import signal
 from typing import List
 
-from pulumi_pacemaker.base.owners import Process, all_processes, read_text
+from pulumi_pacemaker.base.files import read_text
+from pulumi_pacemaker.base.owners import Process, children_of
 from pulumi_pacemaker.postfix.master import status_field
 from pulumi_pacemaker.rollout.leases import wait_until
 
 # A daemon marks its pipe to the master as close-on-exec when it has read its settings and opened its tables.
 STATUS_DESCRIPTOR = 5
-
-
-def children_of(master: Process) -> List[Process]:
-    return [one for one in all_processes() if one.parent == master.pid]
 
 
 def is_starting(daemon: Process) -> bool:

@@ -16,19 +16,12 @@ from typing import Iterator, List
 
 from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.base.log import log, log_exception
-from pulumi_pacemaker.base.owners import Process
+from pulumi_pacemaker.base.owners import Process, children_of
 from pulumi_pacemaker.postfix.master import master_of
 from pulumi_pacemaker.postfix.reload import end_removed_services
 from pulumi_pacemaker.rollout import sessions
 from pulumi_pacemaker.rollout.changes import Replacements, needs_new_main, ports_to_reset, read_both
-from pulumi_pacemaker.rollout.daemons import (
-    await_rest,
-    children_of,
-    has_pending,
-    have_started,
-    is_starting,
-    survives_reload,
-)
+from pulumi_pacemaker.rollout.daemons import await_rest, has_pending, have_started, is_starting, survives_reload
 from pulumi_pacemaker.rollout.leases import Lease, wait_until, waits_for_lease
 
 # On a busy node, a daemon is often starting, so the hold is tried again for this long.

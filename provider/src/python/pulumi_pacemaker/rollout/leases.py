@@ -9,7 +9,7 @@ import signal
 import time
 from typing import Callable, Optional
 
-from pulumi_pacemaker.base.owners import read_text
+from pulumi_pacemaker.base.files import read_text
 
 POLL_SECONDS = 0.002
 # A lease is refused while another process has the file open.

@@ -5,14 +5,14 @@ No process is killed: the master would take that for a failed start, and close t
 
 import contextlib
 import os
-import re
 import subprocess
 import time
 from typing import Dict, Iterator, List, Set
 
-from pulumi_pacemaker.base.owners import Process, output_of, sockets_on
+from pulumi_pacemaker.base.owners import WILDCARDS, Process, children_of, sockets_on
+from pulumi_pacemaker.base.tools import output_of
 from pulumi_pacemaker.pacemaker import background
-from pulumi_pacemaker.rollout.daemons import await_rest, children_of, progress_of
+from pulumi_pacemaker.rollout.daemons import await_rest, progress_of
 from pulumi_pacemaker.rollout.table import session_table
 from pulumi_pacemaker.tasks import resets, rules, smtpd, sockets
 from pulumi_pacemaker.tasks.progress import is_settled
@@ -29,19 +29,15 @@ TOOL_ERRORS = (OSError, subprocess.SubprocessError)
 
 
 def sessions_of(daemons: List[Process], ports: List[int]) -> List[Connection]:
-    output = "\n".join(
-        output_of("ss", "-Htnpi", "state", "established", "state", "syn-recv", sockets.port_filter(ports))
-    )
-    # The figures of a socket are on a second line, which is indented.
-    found = [sockets.parse_connection(one) for one in re.split(r"\n(?=\S)", output) if one.strip()]
+    lines = output_of("ss", "-Htnpi", "state", "established", "state", "syn-recv", sockets.port_filter(ports))
     pids = {one.pid for one in daemons if one.name == "smtpd"}
-    return [one for one in found if one.pid in pids]
+    return [one for one in sockets.parse_connections("\n".join(lines)) if one.pid in pids]
 
 
 def addresses_of(master: Process, ports: List[int]) -> Set[str]:
     listeners = [one for port in ports for one in sockets_on(port) if one.is_listening]
     hosts = {one.local_host for one in listeners if any(owner.pid == master.pid for owner in one.owners)}
-    return sockets.local_addresses() if hosts & {"*", "0.0.0.0", "::"} else hosts
+    return sockets.local_addresses() if hosts.intersection(WILDCARDS) else hosts
 
 
 @contextlib.contextmanager

@@ -12,13 +12,13 @@ from pathlib import Path
 from typing import Any, List, Optional
 
 from pulumi_pacemaker.base.cache import Cache
-from pulumi_pacemaker.base.library import shell_library
 from pulumi_pacemaker.base.log import log
+from pulumi_pacemaker.base.tools import shell_library
 from pulumi_pacemaker.delivery import retries
 from pulumi_pacemaker.pacemaker import cluster, ocf, ties
 from pulumi_pacemaker.postfix import instance, queued
 from pulumi_pacemaker.postfix.configuration import seconds_of
-from pulumi_pacemaker.postfix.returns import recipient_table
+from pulumi_pacemaker.postfix.refusals import recipient_table
 
 # Postfix's pickup looks at the maildrop queue this often.
 PICKUP_SECONDS = 60

@@ -13,7 +13,9 @@ from pathlib import Path
 from typing import Optional, Set
 
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.files import is_below
 from pulumi_pacemaker.base.log import log
+from pulumi_pacemaker.base.owners import open_files
 from pulumi_pacemaker.delivery import pauses
 from pulumi_pacemaker.pacemaker import companions, ocf
 from pulumi_pacemaker.postfix import instance, queued
@@ -69,18 +71,13 @@ def own_queue(stack: Stack) -> Optional[str]:
         return None
     queue = instance.setting(folder, "queue_directory", Cache())
     mounts = companions.mounts(stack.status, stack.service)
-    return None if any((queue + "/").startswith(one.rstrip("/") + "/") for one in mounts) else queue
+    return None if is_below(queue, mounts) else queue
 
 
 def in_transfer() -> Set[str]:
     """The queue ids of the messages that are being delivered. A delivery agent keeps the file open and locked."""
-    paths = []
-    for pid in set(re.findall(r"(?:READ|WRITE) +(\d+) ", Path("/proc/locks").read_text())):
-        with contextlib.suppress(OSError):
-            for descriptor in Path(f"/proc/{pid}/fd").iterdir():
-                with contextlib.suppress(OSError):
-                    paths.append(os.readlink(str(descriptor)))
-    return {os.path.basename(one) for one in paths if "/active/" in one}
+    pids = set(re.findall(r"(?:READ|WRITE) +(\d+) ", Path("/proc/locks").read_text()))
+    return {os.path.basename(path) for pid in pids for path in open_files(int(pid)) if "/active/" in path}
 
 
 class Deliveries:

@@ -1,12 +1,12 @@
 """The pause of new connections on the node that Postfix is about to leave."""
 
-import contextlib
 import os
 import subprocess
 import syslog
 import time
 from typing import Set, Tuple
 
+from pulumi_pacemaker.base.files import remove, replace_text
 from pulumi_pacemaker.base.log import log
 from pulumi_pacemaker.delivery import pauses
 from pulumi_pacemaker.pacemaker import background
@@ -71,8 +71,7 @@ class Sessions:
 
 def end(service: str) -> None:
     """Ends the pause, whoever has begun it."""
-    with contextlib.suppress(FileNotFoundError):
-        pauses.owner_file(service).unlink()
+    remove(pauses.owner_file(service))
     rules.replace(pauses.table_name(service))
     rules.replace(reuse_table_name(service))
 
@@ -84,7 +83,7 @@ def end_if_abandoned(service: str, tables: Set[str]) -> None:
 
 def take_ownership(service: str) -> None:
     """The file is replaced in one step, because a monitor that found it empty would end the pause."""
-    background.replace(pauses.owner_file(service), str(os.getpid()))
+    replace_text(pauses.owner_file(service), str(os.getpid()))
 
 
 def begin(service: str, addresses: Set[str], end_of_grace: float) -> None:

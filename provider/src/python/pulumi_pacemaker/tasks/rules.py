@@ -129,7 +129,7 @@ def reuse_table(addresses: Iterable[str], ports: List[int], marks: Marks = NO_MA
 
 def ended_clients(name: str) -> Set[Tuple[str, int]]:
     """The address and the port of each client that a `reuse_table` has reset."""
-    listing = subprocess.check_output(["nft", "-nn", "list", "table", "inet", name], timeout=COMMAND_TIMEOUT_SECONDS)
+    listing = run(["nft", "-nn", "list", "table", "inet", name])
     # The rules name clients too.
     recorded = " ".join(re.findall(r"elements = \{([^}]*)\}", listing.decode()))
     return {(host, int(port)) for host, port in re.findall(r"([0-9a-f:.]+) \. (\d+)", recorded)}

@@ -76,9 +76,13 @@ def connections(ports: List[int], addresses: Set[str]) -> List[Connection]:
     """The details of each session of `clients`, and of those whose clients have finished sending but still listen."""
     states = ["state", "established", "state", "syn-recv", "state", "close-wait"]
     output = cluster.run(["ss", "-Htnpi", *states, port_filter(ports)]).decode("utf-8", "replace")
-    # The figures of a socket are on a second line, which is indented.
-    found = [parse_connection(one) for one in re.split(r"\n(?=\S)", output) if one.strip()]
+    found = parse_connections(output)
     return [one for one in found if one.local[0] in addresses and not ipaddress.ip_address(one.client[0]).is_loopback]
+
+
+def parse_connections(output: str) -> List[Connection]:
+    """Reads the output of "ss -Htnpi". The figures of a socket are on a second line, which is indented."""
+    return [parse_connection(one) for one in re.split(r"\n(?=\S)", output) if one.strip()]
 
 
 def parse_connection(text: str) -> Connection:

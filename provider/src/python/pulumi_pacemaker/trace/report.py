@@ -12,8 +12,8 @@ import sys
 import time
 from typing import Dict, Iterator, List, Optional, Set
 
-from pulumi_pacemaker.base.library import shell_library
 from pulumi_pacemaker.base.limits import scaled
+from pulumi_pacemaker.base.tools import shell_library
 from pulumi_pacemaker.postfix.maillog import SYSLOG_FILES, facility_of, journal_matches
 from pulumi_pacemaker.trace.entries import Entry
 from pulumi_pacemaker.trace.legs import Leg, has_ended, message_id_of, values

@@ -6,7 +6,7 @@ import re
 from typing import List, NamedTuple, Optional
 
 from pulumi_pacemaker.base.findings import OWN_WORDS, Finding
-from pulumi_pacemaker.postfix.planned import read_text
+from pulumi_pacemaker.postfix.planned import read_config_file
 from pulumi_pacemaker.trial.questions import Answer, Envelope, Listener, Questions
 
 
@@ -29,7 +29,7 @@ class Expected(NamedTuple):
 
 
 def read_expectations(path: str) -> List[Expected]:
-    return [Expected(**one) for one in json.loads(read_text(path))["expect"]]
+    return [Expected(**one) for one in json.loads(read_config_file(path))["expect"]]
 
 
 def is_route(wanted: str, route: str) -> bool:

@@ -5,8 +5,7 @@ import os
 import re
 from typing import Callable, Dict, List, Optional, Pattern, Tuple
 
-from pulumi_pacemaker.base.findings import OWN_WORDS, Finding
-from pulumi_pacemaker.base.limits import ADVICE
+from pulumi_pacemaker.base.findings import Finding
 from pulumi_pacemaker.postfix.configuration import Configuration
 from pulumi_pacemaker.postfix.entries import differing_parts, entries_of
 from pulumi_pacemaker.trial import sandbox
@@ -69,12 +68,4 @@ def begin_hop_trial(
 
         return judge_change(folder, root, paths, floating, policy.accept)
 
-    result = sandbox.in_background(work)
-
-    def await_findings(seconds: float) -> List[Finding]:
-        try:
-            return result(seconds)
-        except TimeoutError:
-            return [Finding("incomplete", "", [f"{OWN_WORDS}The next hops did not answer in time. {ADVICE}"])]
-
-    return await_findings
+    return sandbox.findings_in_background(work, "The next hops did not answer in time.")

@@ -18,9 +18,9 @@ from pulumi_pacemaker.base.opening import open_regular
 from pulumi_pacemaker.postfix.configuration import (
     Configuration,
     Service,
-    has_ipv4,
     items,
     label,
+    loopback_of,
     port_number,
     read_configuration,
     socket_path,
@@ -28,8 +28,8 @@ from pulumi_pacemaker.postfix.configuration import (
     with_helpers,
 )
 from pulumi_pacemaker.postfix.reach import Origin, Outcome, reach_all
-from pulumi_pacemaker.postfix.servers import sasl_servers
-from pulumi_pacemaker.postfix.session import Address, Fault, Session
+from pulumi_pacemaker.postfix.servers import Address, sasl_servers
+from pulumi_pacemaker.postfix.session import Fault, Session
 
 MOST_LOG_BYTES = 1000000
 MOST_LOG_LINES = 8
@@ -49,7 +49,7 @@ def address_of(service: Service, settings: Dict[str, str]) -> Address:
     host, _, port = service.name.rpartition(":")
     host = (host or (items(settings["inet_interfaces"]) + ["all"])[0]).strip("[]")
     if host in ("all", "loopback-only"):
-        host = "127.0.0.1" if has_ipv4(settings) else "::1"
+        host = loopback_of(settings)
     return (host, port_number(port) or 0)
 
 

@@ -6,8 +6,10 @@ import socket
 import subprocess
 from typing import Dict, List, Set, Tuple
 
-from pulumi_pacemaker.base.owners import read_text, sockets_on
+from pulumi_pacemaker.base.files import read_text
+from pulumi_pacemaker.base.owners import sockets_on
 from pulumi_pacemaker.postfix.configuration import Configuration, items, ports_of
+from pulumi_pacemaker.postfix.needs import addresses_of
 from pulumi_pacemaker.trial import sandbox
 
 IP_FREEBIND = 15
@@ -20,16 +22,10 @@ def could_be_here(address: str) -> bool:
     return False
 
 
-def addresses_of(host: str) -> Set[str]:
-    with contextlib.suppress(OSError, UnicodeError):
-        return {str(one[4][0]) for one in socket.getaddrinfo(host, None)}
-    return set()
-
-
 def listening_hosts(configuration: Configuration) -> Dict[str, Set[str]]:
     hosts = items(configuration.settings["inet_interfaces"])
     hosts += [one.name.rpartition(":")[0] for one in configuration.services if one.type == "inet"]
-    return {host: addresses_of(host) for host in {one.strip("[]") for one in hosts} - {"", "all", "loopback-only"}}
+    return {host: set(addresses_of(host)) for host in {one.strip("[]") for one in hosts} - {"", "all", "loopback-only"}}
 
 
 def enter_with_addresses(addresses: Set[str]) -> None:

@@ -9,6 +9,7 @@ import shutil
 import stat
 import tempfile
 
+from pulumi_pacemaker.base.files import is_below
 from pulumi_pacemaker.trial import sandbox
 
 KERNEL_FOLDERS = ("/dev", "/proc", "/sys")
@@ -20,11 +21,7 @@ MOST_COPIED_BYTES = 1 << 20
 
 def enter_overlay(scratch: str, has_all_devices: bool) -> None:
     """Makes the view the root folder of this process, which must have mount and PID namespaces of its own."""
-    mounts = {
-        path: options
-        for path, options in sandbox.mounts().items()
-        if not any(sandbox.is_within(path, folder) for folder in KERNEL_FOLDERS)
-    }
+    mounts = {path: options for path, options in sandbox.mounts().items() if not is_below(path, KERNEL_FOLDERS)}
     sandbox.mount("tmpfs", scratch, 0, b"tmpfs", b"mode=755,size=256m")
     root = tempfile.mkdtemp(dir=scratch)
     cover("/", root, scratch)

@@ -5,13 +5,12 @@ import os
 from typing import Callable, List
 
 from pulumi_pacemaker.base.findings import OWN_WORDS, Finding
-from pulumi_pacemaker.postfix.configuration import Configuration
+from pulumi_pacemaker.postfix.configuration import Configuration, all_settings
 from pulumi_pacemaker.trial import sandbox
 from pulumi_pacemaker.trial.expectations import judge_expectations, read_expectations
 from pulumi_pacemaker.trial.harms import Policy, name_of_harm
-from pulumi_pacemaker.trial.questions import Questions, networks_of
+from pulumi_pacemaker.trial.questions import Questions, ask_present_files, networks_of
 from pulumi_pacemaker.trial.relaying import OpenRelay, added_open_relays, find_open_relays
-from pulumi_pacemaker.trial.running import ask_present_files
 from pulumi_pacemaker.trial.throwaway import ThrowawayPostfix
 
 
@@ -22,7 +21,7 @@ class PolicyTrial:
         self.networks = networks_of(root + folder).replace(root + folder, folder)
         paths = [path for path in (root + policy.expectFile, policy.expectFile) if os.path.isfile(path)]
         self.expectations = read_expectations(paths[0]) if paths else []
-        values = {value for service in configuration.services for value in service.settings.values()}
+        values = {value for _, value in all_settings(configuration)}
         self.tables_of_others = [path for path in policy.pathsOfOthers if any(f":{path}" in one for one in values)]
         self.find_old_open_relays = sandbox.on_demand(lambda: ask_present_files(folder, find_open_relays))
 

@@ -10,21 +10,27 @@ import os
 import re
 import socket
 import subprocess
+import tempfile
 import threading
-from typing import Dict, List, NamedTuple, Optional
+from typing import Callable, Dict, List, NamedTuple, Optional
 
+from pulumi_pacemaker.base.limits import scaled
 from pulumi_pacemaker.postfix.configuration import (
     Configuration,
     Service,
+    is_yes,
     items,
     label,
     port_number,
     postconf,
+    read_configuration,
     with_helpers,
 )
-from pulumi_pacemaker.postfix.servers import named_servers
-from pulumi_pacemaker.postfix.session import REPLY_SECONDS, SERVER_PROBLEM, Address, Session
+from pulumi_pacemaker.postfix.servers import Address, named_servers
+from pulumi_pacemaker.postfix.session import REPLY_SECONDS, SERVER_PROBLEM, Session
+from pulumi_pacemaker.trial import sandbox
 from pulumi_pacemaker.trial.dependencies import BYPASSES
+from pulumi_pacemaker.trial.sandbox import Result
 from pulumi_pacemaker.trial.throwaway import ThrowawayPostfix
 
 OF_TWIN = {
@@ -60,6 +66,7 @@ DELIVERY_AGENTS = ("discard", "error", "lmtp", "local", "pipe", "smtp", "virtual
 # A longer mynetworks is no default, so main.cf has it.
 MOST_OPTION_BYTES = 10000
 LOOPBACK = re.compile(r"loopback-only|localhost|127\.[\d.]+|\[?::1\]?")
+PRESENT_FILES_SECONDS = scaled(25)
 
 
 class Envelope(NamedTuple):
@@ -104,7 +111,7 @@ class Dialogue(Session):
         if login:
             attributes += " LOGIN=" + "".join(f"+{byte:02X}" for byte in login.encode())
         commands = [f"XCLIENT {attributes}", self.hello]
-        if login and self.service.settings.get("smtpd_sasl_auth_enable", "").lower() != "yes":
+        if login and not is_yes(self.service.settings, "smtpd_sasl_auth_enable"):
             # Postfix answers that this service has no logins.
             return [*commands, "AUTH PLAIN"]
         extension = " SMTPUTF8" if max(sender + recipient) > "~" else ""
@@ -212,3 +219,23 @@ class Questions:
         self.postfix.wait_until(lambda: any(map(end.search, self.postfix.log[begin:])), REPLY_SECONDS)
         delivery = re.compile(rf"route/(\S+)/discard\S* {queue_id}: to=.* status=sent \((.*)\)$")
         return sorted({":".join(found.groups()) for found in map(delivery.match, self.postfix.log[begin:]) if found})
+
+
+def ask_present_files(folder: str, ask: Callable[[Questions], Result], finds_routes: bool = False) -> Result:
+    """Starts a throw-away Postfix on the node's present files, and calls `ask`. Any failure is an OSError."""
+
+    def work() -> Result:
+        os.umask(0o022)
+        configuration, networks = read_configuration(folder, also=["alias_database"]), networks_of(folder)
+        sandbox.make_read_only_except(scratch)
+        postfix = ThrowawayPostfix(configuration, folder, scratch)
+        postfix.install("", [])
+        questions = Questions(postfix, configuration, networks)
+        if finds_routes:
+            questions.add_deliveries()
+        with sandbox.private_network():
+            return ask(questions)
+
+    # The folder stays empty. It is the mount point of the sandbox's own file system.
+    with tempfile.TemporaryDirectory(prefix="pulumi-pacemaker-", dir="/run") as scratch:
+        return sandbox.in_background(work, has_namespaces=True)(PRESENT_FILES_SECONDS)

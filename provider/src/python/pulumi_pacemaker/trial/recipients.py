@@ -7,9 +7,10 @@ import os
 import re
 from typing import Dict, List, Optional, Pattern, Set
 
+from pulumi_pacemaker.base.files import staged_or_present
 from pulumi_pacemaker.base.findings import OWN_WORDS, Finding
 from pulumi_pacemaker.base.opening import read_regular
-from pulumi_pacemaker.postfix.configuration import Configuration
+from pulumi_pacemaker.postfix.configuration import Configuration, all_settings
 from pulumi_pacemaker.postfix.entries import differing_parts
 from pulumi_pacemaker.trial.harms import name_of_harm
 
@@ -26,7 +27,7 @@ MOST_BYTES = 1 << 30
 def lists_in(configuration: Configuration) -> Dict[str, str]:
     """By the path of each table, or the text of an inline one: the parameter or the restriction that names it."""
     found = {}
-    for name, value in sorted({pair for one in configuration.services for pair in one.settings.items()}):
+    for name, value in sorted(all_settings(configuration)):
         for path, inline in re.findall(TABLE if name in LISTS else ACCESS_TABLE, value):
             found[os.path.normpath(path) if path else inline] = name if name in LISTS else "check_recipient_access"
     return found
@@ -38,7 +39,7 @@ def source_of(table: str, root: str = "") -> bytes:
         entries = re.findall(r"\{\s*([^{}]*)\}|([^\s,{}]+)", table[len("inline:{") : -1])
         return os.fsencode("\n".join((braced or plain).replace("=", " ", 1) for braced, plain in entries))
     with contextlib.suppress(OSError):
-        return read_regular(root + table if os.path.isfile(root + table) else table, MOST_BYTES)
+        return read_regular(staged_or_present(root, table), MOST_BYTES)
     return b""
 
 

@@ -6,7 +6,7 @@ import re
 from typing import Iterator, List, NamedTuple
 
 from pulumi_pacemaker.base.opening import read_regular
-from pulumi_pacemaker.postfix.configuration import Service, has_ipv4, items, label
+from pulumi_pacemaker.postfix.configuration import Service, has_ipv4, is_yes, items, label
 from pulumi_pacemaker.trial.questions import Envelope, Questions
 
 # These are reserved and not in use. An address for documentation would not do, because examples put it into mynetworks.
@@ -64,7 +64,7 @@ def find_open_relays(questions: Questions) -> List[OpenRelay]:
     open_relays = []
     for listener in questions.listeners:
         smtpd = listener.twin
-        if not listener.is_public or smtpd.settings["smtpd_tls_req_ccert"].lower() == "yes":
+        if not listener.is_public or is_yes(smtpd.settings, "smtpd_tls_req_ccert"):
             continue
         networks = smtpd.settings["mynetworks"] if "mynetworks" in smtpd.options else questions.networks
         clients, rules = outsiders(networks, versions), [networks, *(smtpd.settings.get(name, "") for name in RULES)]

@@ -10,7 +10,7 @@ import sys
 from typing import Dict, List
 
 from pulumi_pacemaker.base.opening import read_regular
-from pulumi_pacemaker.base.owners import output_of
+from pulumi_pacemaker.base.tools import output_of
 
 MOST_BYTES = 1 << 20
 
@@ -30,8 +30,8 @@ def report(question: str, service: str, folder: str) -> Dict[str, object]:
         raise PermissionError("that needs root")
     # These take most of the time, and a node without expectations does not need them.
     from pulumi_pacemaker.trial.expectations import judge_expectations, read_expectations
+    from pulumi_pacemaker.trial.questions import ask_present_files
     from pulumi_pacemaker.trial.relaying import find_open_relays
-    from pulumi_pacemaker.trial.running import ask_present_files
 
     if question == "relaying":
         return {"faults": [one.describe() for one in ask_present_files(folder, find_open_relays)]}

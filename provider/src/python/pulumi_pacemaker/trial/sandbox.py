@@ -12,6 +12,8 @@ import subprocess
 import tempfile
 from typing import Callable, Dict, Iterator, List, Optional, TypeVar, cast
 
+from pulumi_pacemaker.base.findings import OWN_WORDS, Finding
+from pulumi_pacemaker.base.limits import ADVICE
 from pulumi_pacemaker.base.opening import Refused, open_regular
 
 CLONE_NEWNS, CLONE_NEWPID, CLONE_NEWNET = 0x20000, 0x20000000, 0x40000000
@@ -78,6 +80,19 @@ def in_background(work: Callable[[], Result], has_namespaces: bool = False) -> C
     return result
 
 
+def findings_in_background(work: Callable[[], List[Finding]], if_late: str) -> Callable[[float], List[Finding]]:
+    """The returned function waits for the findings for the given time, and then reports the sentence `if_late`."""
+    result = in_background(work)
+
+    def await_findings(seconds: float) -> List[Finding]:
+        try:
+            return result(seconds)
+        except TimeoutError:
+            return [Finding("incomplete", "", [f"{OWN_WORDS}{if_late} {ADVICE}"])]
+
+    return await_findings
+
+
 def on_demand(work: Callable[[], Result]) -> Callable[[Optional[float]], Result]:
     """Like `in_background`, but the work begins only with the call. It stays outside of a sandbox that we enter."""
     reader, writer = os.pipe()
@@ -107,10 +122,6 @@ def mounts() -> Dict[str, List[str]]:
 
 def make_read_only(target: str, options: List[str]) -> None:
     mount("none", target, MS_REMOUNT | MS_BIND | MS_RDONLY | sum(KEPT_FLAGS.get(option, 0) for option in options))
-
-
-def is_within(path: str, folder: str) -> bool:
-    return f"{path}/".startswith(folder.rstrip("/") + "/")
 
 
 def make_read_only_except(scratch: str) -> None:

@@ -8,7 +8,6 @@ import functools
 import json
 import os
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -27,12 +26,11 @@ from pulumi_pacemaker.postfix.configuration import (
     speaks_smtp,
     with_helpers,
 )
-from pulumi_pacemaker.postfix.reach import ATTEMPT_SECONDS, Origin
-from pulumi_pacemaker.postfix.servers import Server, is_new, is_same, named_servers, sockets_of
-from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Address, Session
+from pulumi_pacemaker.postfix.reach import ATTEMPT_SECONDS, Origin, wake
+from pulumi_pacemaker.postfix.servers import Address, Server, is_new, is_same, named_servers, sockets_of
+from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Session
 from pulumi_pacemaker.trial import sandbox
 from pulumi_pacemaker.trial.dependencies import BYPASSES, dependencies_in
-from pulumi_pacemaker.trial.filters import judge_removed_filters
 from pulumi_pacemaker.trial.harms import Policy
 from pulumi_pacemaker.trial.hops import begin_hop_trial
 from pulumi_pacemaker.trial.jail import judge_jails, services_in_empty_jail
@@ -41,7 +39,12 @@ from pulumi_pacemaker.trial.recipients import judge_recipients
 from pulumi_pacemaker.trial.servers import Expectation, judge_servers
 from pulumi_pacemaker.trial.start import begin_start_trial
 from pulumi_pacemaker.trial.throwaway import ThrowawayPostfix, is_fatal
-from pulumi_pacemaker.trial.transports import MAX_TABLE_BYTES, judge_transports, missing_transports
+from pulumi_pacemaker.trial.transports import (
+    MAX_TABLE_BYTES,
+    judge_removed_filters,
+    judge_transports,
+    missing_transports,
+)
 
 # The wait for servers comes before this. node.py ends the whole command after 130 s, which it also scales.
 TRIAL_SECONDS = scaled(50)
@@ -76,13 +79,10 @@ def has_errors(log: List[str]) -> bool:
     return any(is_fatal(line) or line.split(" ")[1:2] == ["error:"] for line in log)
 
 
-def wake(address: Address) -> None:
-    """Wakes a daemon as the master's timer does. It closes the connection once it has started and read the request."""
-    with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX) as connection:
-        connection.settimeout(REPLY_SECONDS)
-        connection.connect(address)
-        connection.sendall(b"W\0")
-        connection.recv(1)
+def wake_as_timer(address: Address) -> None:
+    """Sends the trigger with which the master wakes a daemon."""
+    with contextlib.suppress(OSError):
+        wake(address, b"W\0", REPLY_SECONDS)
 
 
 def try_session(postfix: ThrowawayPostfix, service: Service, source: str, needed: List[Server]) -> Optional[Finding]:
@@ -131,7 +131,7 @@ def try_services(postfix: ThrowawayPostfix, stranger: str, needed: List[Server])
                 return finding
     for service in postfix.services:
         if service.program in ("qmgr", "pickup") and service.type == "unix":
-            postfix.run_client(functools.partial(wake, postfix.address_of(service)))
+            postfix.run_client(functools.partial(wake_as_timer, postfix.address_of(service)))
             if has_errors(postfix.log):
                 return failure(label(service), postfix.log, [])
     return None

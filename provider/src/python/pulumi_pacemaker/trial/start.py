@@ -14,12 +14,12 @@ import subprocess
 import tempfile
 from typing import Callable, Dict, List, NamedTuple, Optional, Sequence, Set
 
+from pulumi_pacemaker.base.files import backdate, read_text
 from pulumi_pacemaker.base.findings import OWN_WORDS, Finding, is_complaint
-from pulumi_pacemaker.base.limits import ADVICE
 from pulumi_pacemaker.base.opening import read_regular
-from pulumi_pacemaker.base.owners import read_processes, read_text
+from pulumi_pacemaker.base.owners import read_processes
 from pulumi_pacemaker.base.units import Properties
-from pulumi_pacemaker.postfix.configuration import Configuration, ports_of, read_configuration
+from pulumi_pacemaker.postfix.configuration import Configuration, all_settings, ports_of, read_configuration
 from pulumi_pacemaker.trial import network, overlay, sandbox
 from pulumi_pacemaker.trial.throwaway import QUEUES, without_time
 from pulumi_pacemaker.trial.unit import Command, find_unit, run_command, start_commands
@@ -86,8 +86,7 @@ def prepare_node(attempt: Attempt, scratch: str) -> Log:
         if not os.path.exists(path):
             sandbox.make_mount_point(path, copy)
         if os.path.basename(path) == "main.cf":
-            # Postfix waits until a main.cf that was just written is a second old.
-            os.utime(copy, (0, 0))
+            backdate(copy)
         sandbox.mount(copy, path, sandbox.MS_BIND)
     if hosts:
         with open("/etc/hosts", "a", encoding="utf-8") as file:
@@ -168,7 +167,7 @@ def judge_start(names: List[str], folder: str, root: str, copies: Dict[str, str]
 
 def is_table(path: str, configuration: Configuration) -> bool:
     """Whether the file is a lookup table or its source. Only the daemons open those."""
-    values = {value for service in configuration.services for value in service.settings.values()}
+    values = {value for _, value in all_settings(configuration)}
     tables = {table for value in values for table in re.findall(r"\w:(/[^\s,{}]+)", value)}
     return not tables.isdisjoint([path, os.path.splitext(path)[0]])
 
@@ -181,12 +180,5 @@ def begin_start_trial(
     others = [path for path in copies if not is_table(path, new)]
     if all(os.path.isfile(path) and filecmp.cmp(path, copies[path], shallow=False) for path in others):
         return lambda _: []
-    result = sandbox.in_background(lambda: judge_start(names, folder, root, copies, new))
-
-    def await_findings(seconds: float) -> List[Finding]:
-        try:
-            return result(seconds)
-        except TimeoutError:
-            return [Finding("incomplete", "", [f"{OWN_WORDS}The start of the unit did not end in time. {ADVICE}"])]
-
-    return await_findings
+    late = "The start of the unit did not end in time."
+    return sandbox.findings_in_background(lambda: judge_start(names, folder, root, copies, new), late)

@@ -15,18 +15,20 @@ import threading
 import time
 from typing import Callable, Dict, Iterator, List, Optional
 
+from pulumi_pacemaker.base.files import backdate, staged_or_present
 from pulumi_pacemaker.postfix.aliases import built_at_start
 from pulumi_pacemaker.postfix.configuration import (
     Configuration,
     Service,
-    has_ipv4,
     label,
+    loopback_of,
     port_number,
     postconf,
     socket_path,
 )
 from pulumi_pacemaker.postfix.digests import BUILT
-from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Address
+from pulumi_pacemaker.postfix.servers import Address
+from pulumi_pacemaker.postfix.session import REPLY_SECONDS
 from pulumi_pacemaker.trial.sandbox import copy_file, copy_permissions, copy_with_parents, replace_paths
 
 # The daemons that take mail in. Nothing that delivers mail or runs a command is among them.
@@ -69,7 +71,7 @@ class ThrowawayPostfix:
         self.own_services = list(self.services)
         self.folder = folder
         self.scratch = scratch
-        self.loopback = "127.0.0.1" if has_ipv4(self.settings) else "::1"
+        self.loopback = loopback_of(self.settings)
         # By the label of a service: further "-o" options, which take effect at the next start.
         self.options: Dict[str, Dict[str, str]] = {label(service): {} for service in self.services}
         self.log: List[str] = []
@@ -92,8 +94,7 @@ class ThrowawayPostfix:
         else:
             overrides["data_directory"] = scratch + "/data"
         postconf(scratch, "-e", *(f"{name}={value}" for name, value in overrides.items()))
-        # Postfix waits until a main.cf that was just written is a second old.
-        os.utime(scratch + "/main.cf", (0, 0))
+        backdate(scratch + "/main.cf")
         self.make_directories()
         self.copy_named_files(self.settings["queue_directory"], scratch + "/queue")
         self.copy_named_files(self.settings["data_directory"], scratch + "/data")
@@ -113,7 +114,7 @@ class ThrowawayPostfix:
         copies = {}
         for index, (path, kind) in enumerate(built_at_start(self.folder, self.settings["alias_database"])):
             source = f"{self.scratch}/aliases{index}"
-            found = copy_file(root + path if os.path.isfile(root + path) else path, source)
+            found = copy_file(staged_or_present(root, path), source)
             os.chmod(source, stat.S_IMODE(found.st_mode) & 0o666)
             argv = ["/usr/sbin/postalias", "-c", self.scratch, f"{kind}:{source}"]
             # If this fails, the trial reports the missing table.

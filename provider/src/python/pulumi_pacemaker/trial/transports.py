@@ -1,13 +1,14 @@
 """Finds the transports that a configuration names and master.cf lacks. Postfix defers all mail for such a transport."""
 
 import contextlib
-import os
 import re
 from typing import Iterator, List, Set, Tuple
 
+from pulumi_pacemaker.base.files import staged_or_present
 from pulumi_pacemaker.base.findings import OWN_WORDS, Finding
-from pulumi_pacemaker.base.opening import read_regular
-from pulumi_pacemaker.postfix.configuration import Configuration, items
+from pulumi_pacemaker.base.opening import open_regular
+from pulumi_pacemaker.postfix.configuration import Configuration, all_settings, items
+from pulumi_pacemaker.postfix.filters import queued_filters
 
 NAMES_TRANSPORT = re.compile(
     r"content_filter|(address_verify_)?(default|relay|virtual|local|mailbox|fallback)_transport"
@@ -36,11 +37,9 @@ def results_in(tables: str, root: str) -> Iterator[str]:
     for entries in re.findall(r"\binline:\{((?:[^{}]|\{[^{}]*\})*)\}", tables):
         yield from re.findall(r"(?:^|[\s,{])[^\s,={}]+\s*=\s*([^\s,{}]+)", entries)
     for kind, path in re.findall(r"\b(" + "|".join(ENTRIES) + r"):(/[^\s,{}]+)", tables):
-        with contextlib.suppress(OSError):
-            content = read_regular(root + path if os.path.isfile(root + path) else path, MAX_TABLE_BYTES)
-            # The last line may be cut.
-            whole = content.rpartition(b"\n")[0] if len(content) == MAX_TABLE_BYTES else content
-            yield from ENTRIES[kind].findall(whole.decode("utf-8", "replace").replace("\r\n", "\n"))
+        with contextlib.suppress(OSError), open_regular(staged_or_present(root, path)) as opened:
+            text = opened.read_whole_lines(MAX_TABLE_BYTES).decode("utf-8", "replace")
+            yield from ENTRIES[kind].findall(text.replace("\r\n", "\n"))
 
 
 def missing_transports(configuration: Configuration, root: str = "") -> Set[Tuple[str, str]]:
@@ -49,17 +48,14 @@ def missing_transports(configuration: Configuration, root: str = "") -> Set[Tupl
     values = {
         (name, default) for name, (default, uses) in DEFAULTS.items() if name not in main and any(map(main.get, uses))
     }
-    values |= {
-        pair for settings in [main, *(one.settings for one in configuration.services)] for pair in settings.items()
-    }
+    values |= {*main.items(), *all_settings(configuration)}
     named = {(name, value) for name, value in values if NAMES_TRANSPORT.fullmatch(name)}
     for name, tables in values:
         # In a pipemap, the result of a table may be a key of the next one.
         if NAMES_TABLES.fullmatch(name) and name in configuration.built_in and "pipemap:" not in tables:
             named |= {(name, result) for result in results_in(tables, root) if result.upper() != "DUNNO"}
-    services = {one.name for one in configuration.services if one.type == "unix"}
     # An empty name keeps the transport, "retry" defers anyway, and a "$" stands for a part of the recipient.
-    known = {"", "retry", *services}
+    known = {"", "retry", *transports_of(configuration)}
     transports = {(name, (items(value.partition(":")[0]) or [""])[0]) for name, value in named}
     return {(name, one) for name, one in transports if one not in known and "$" not in one}
 
@@ -72,4 +68,26 @@ def judge_transports(missing: Set[Tuple[str, str]], missing_before: Set[Tuple[st
             [one, OWN_WORDS + "No service of master.cf has that name."],
         )
         for name, one in sorted(missing)
+    ]
+
+
+def transports_of(configuration: Configuration) -> Set[str]:
+    return {one.name for one in configuration.services if one.type == "unix"}
+
+
+def judge_removed_filters(old: Configuration, new: Configuration, serves: bool) -> List[Finding]:
+    """Finds the content filters whose transport is removed too early. Their mail would wait until it expires."""
+    removed = transports_of(old) - transports_of(new)
+    if not removed:
+        return []
+    filters = {
+        "The running Postfix gives this filter to each new message.": {
+            one.settings.get("content_filter", "") for one in old.services if serves
+        },
+        "A queued message names this filter.": queued_filters(old.settings["queue_directory"]),
+    }
+    return [
+        Finding("removed-filter", name, [OWN_WORDS + reason])
+        for reason, routes in filters.items()
+        for name in sorted(removed & {route.partition(":")[0] for route in routes})
     ]

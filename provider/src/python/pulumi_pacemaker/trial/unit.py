@@ -16,7 +16,8 @@ import tempfile
 import uuid
 from typing import Dict, List, NamedTuple, Optional
 
-from pulumi_pacemaker.base.units import OWN_FOLDERS, SEARCH_PATH, Properties, properties_of
+from pulumi_pacemaker.base.files import is_below
+from pulumi_pacemaker.base.units import SEARCH_PATH, Properties, own_folders, properties_of
 from pulumi_pacemaker.trial import sandbox
 
 PR_CAPBSET_DROP = 24
@@ -80,10 +81,6 @@ def expanded(argv: List[str], environment: Dict[str, str]) -> List[str]:
     return words
 
 
-def own_folders(unit: Properties) -> List[str]:
-    return [f"{base}/{name}" for setting, base in OWN_FOLDERS.items() for name in unit.get(setting, [])]
-
-
 def protect_paths(unit: Properties) -> None:
     """A path that the unit may not even read is only made read-only."""
     protected = SYSTEM_FOLDERS.get(unit.get("ProtectSystem", ""), []) + unit.get("ReadOnlyPaths", [])
@@ -95,7 +92,7 @@ def protect_paths(unit: Properties) -> None:
     for path in sorted(set(filter(os.path.exists, is_protected)) - {"/"}):
         sandbox.mount(path, path, sandbox.MS_BIND | sandbox.MS_REC)
     for target, options in sandbox.mounts().items():
-        nearest = max((path for path in is_protected if sandbox.is_within(target, path)), key=len, default="")
+        nearest = max((path for path in is_protected if is_below(target, [path])), key=len, default="")
         if is_protected.get(nearest):
             sandbox.make_read_only(target, options)
 
