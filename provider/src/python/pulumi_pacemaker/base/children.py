@@ -104,7 +104,7 @@ class Children:
 
 
 class BackgroundJob:
-    """Work that is repeated in the background. At most one child runs at a time."""
+    """Runs work repeatedly in a child process, and keeps its last result. At most one child runs at a time."""
 
     def __init__(self, children: Children, seconds: float, on_end: Callable[[], object] = object) -> None:
         self.children = children

@@ -45,7 +45,7 @@ class Opened(NamedTuple):
     folders: List[os.stat_result]
     # Who can change or replace the file.
     keepers: Users
-    # Who has a say in the content: the keepers, and those who have chosen the file.
+    # Who can influence the content: the keepers, and those who have chosen the file by a name or a link.
     authors: Users
 
     def blocks(self, limit: int) -> Iterator[bytes]:

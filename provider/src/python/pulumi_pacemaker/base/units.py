@@ -52,7 +52,7 @@ def is_active(unit: Properties) -> bool:
 
 
 def can_judge(path: str, later: List[str]) -> bool:
-    """False for a path that this user may not look at, or that is in one of the folders which come later."""
+    """False for a path that this user may not examine, or that is in a folder which is mounted or created later."""
     try:
         os.stat(path)
     except PermissionError:

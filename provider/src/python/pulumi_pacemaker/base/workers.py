@@ -63,7 +63,8 @@ def sessions_at(place: Place, greets: bool) -> List[Connection]:
     return [
         one
         for one in connections
-        # The first request of a session may be the slow one, but a server that takes up every request lacks no worker.
+        # A session without an answer counts only while others wait. Its first request may be the slow one, but a server
+        # that reads every request is not short of workers.
         if one.is_answered or has_backlog or (has_queue and not one.has_unread_data)
         if not (one.servers and all(map(is_stuck, one.servers)))
     ]

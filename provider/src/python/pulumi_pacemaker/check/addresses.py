@@ -1,4 +1,4 @@
-"""What the watcher of the network needs to know of the cluster."""
+"""Reads from the CIB which floating addresses the stack has, where they run, and what the nodes report of them."""
 
 import ipaddress
 import json

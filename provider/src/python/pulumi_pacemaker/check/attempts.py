@@ -1,4 +1,4 @@
-"""The sensor of Postfix: it tells what can be tested on this node, and turns a test into a fact."""
+"""Tells what can be tested on this node, tests Postfix once, and returns an `Attempt` for the decision."""
 
 import re
 import syslog
@@ -117,10 +117,11 @@ class Attempts:
         return recovery.running_units(self.stepper.status, self.settings.service, self.node, units)
 
     def may_be_shared(self, problem: Problem) -> bool:
-        """A service that moves with Postfix is started anew, and a dialogue that passes elsewhere is proof enough.
+        """Whether the other nodes must be asked if they have the same fault before the address moves.
 
-        It is no proof for a table, of which a running daemon may still have an earlier version. Nor is it for a silent
-        server elsewhere, whose workers the clients of the other node may have.
+        That is not needed for a service that moves with Postfix, because it is started anew. In hot standby, a pass on
+        the other node is enough too, with two exceptions. A running daemon there may still have an earlier version of a
+        table. And a server on another machine may be silent only because the other node's clients have all its workers.
         """
         if self.resources_of([one.unit for one in problem.shareable if one.unit]):
             return False

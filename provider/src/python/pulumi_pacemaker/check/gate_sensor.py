@@ -67,7 +67,11 @@ class GateSensor:
             self.listener.forget()
 
     def ask(self, rate: ProbeRate) -> None:
-        """As a rule, the answers to the watcher show that this node is heard. A holder leaves room to announce."""
+        """Asks who has the address. Other hosts are asked too if no frame has arrived since the last request.
+
+        Usually the answers to the watcher's requests are such frames. A holder keeps one frame of the rate limit for
+        its announcement.
+        """
         if self.listener:
             if self.listener.silence > 0:
                 self.turn += len(self.asked)

@@ -1,7 +1,7 @@
-"""Senses, decides and acts for the gate of a stack with `waitForQuorum: false`.
+"""Runs the gate of a stack with `waitForQuorum: false`: probes the address, calls `decide_gate`, and publishes.
 
-The other nodes take its announcements as the sign that this node serves. It therefore never waits for Pacemaker, and
-outlives it for as long as the node has the address.
+The other nodes take the gatekeeper's announcements as the sign that this node serves. It therefore never waits for
+Pacemaker, and outlives it for as long as the node has the address.
 """
 
 import math
@@ -37,7 +37,8 @@ from pulumi_pacemaker.pacemaker import cluster
 from pulumi_pacemaker.pacemaker.daemons import kill_hung_daemons
 from pulumi_pacemaker.pacemaker.ocf import option, state_folder
 
-# Clients wait for the first test. A closed gate is in less of a hurry, and so outlasts a few lost frames.
+# Clients wait while the gate is asking, so it probes fast. A closed gate probes more slowly and tolerates more lost
+# frames.
 RATES = {GateState.ASKING: ProbeRate(0.1, 3), GateState.CLOSED: ProbeRate(0.25, 5)}
 USUAL_RATE = ProbeRate(1, 2, hosts=4)
 # A round needs room for this many frames.
@@ -62,9 +63,9 @@ def attribute_of(check: str) -> str:
 
 
 class Snapshot(NamedTuple):
-    """What the rest of the check knows. The gatekeeper goes on with the last of these when Pacemaker hangs or ends."""
+    """The state of the rest of the check. The gatekeeper goes on with the last one when Pacemaker hangs or ends."""
 
-    # When the check has last been sure of Postfix and of the CIB, and whether Postfix then served any client.
+    # When Postfix's state and the CIB were last confirmed, and whether Postfix then served any client.
     at: float
     serves: bool
     published: str
@@ -85,7 +86,7 @@ class Gatekeeper:
         self.patience = settings.interval + settings.failures * settings.timeout + MARGIN_SECONDS
         # launcher.sh creates this file in the start of the gate, and waits until it is gone.
         self.request = state_folder() / f"{check}.gate-request"
-        # It rings when the next step is due.
+        # Schedules the next step.
         self.alarm = Alarm(0)
         self.exchange, self.own_test, self.remote_test, self.unblocking = (
             BackgroundJob(Children(), seconds, self.alarm.set) for seconds in (10, 120, 2 * self.patience, 30)
@@ -94,7 +95,7 @@ class Gatekeeper:
         self.gate, self.published = gate_from(snapshot.published), snapshot.published
         # The tests of this node's Postfix that have failed in a row.
         self.misses = 0 if snapshot.serves else settings.failures
-        # Whether sickness.py has taken this node out of the cluster.
+        # Whether hung_node.py has taken this node out of the cluster.
         self.is_isolated = False
         self.next_round = self.served_at = time.monotonic()
         # While a round waits for its answers: until when, and how late it has begun.

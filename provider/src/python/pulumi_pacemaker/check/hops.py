@@ -20,7 +20,7 @@ from pulumi_pacemaker.pacemaker import cluster, companions, ties
 from pulumi_pacemaker.postfix import queued, refusals
 from pulumi_pacemaker.postfix.instance import folder_of, setting
 
-# The pause between two looks at whether a trial is due, and the same while another node waits for one.
+# The pause between two checks of whether a trial is due, and the same while another node has requested one.
 REVIEW_SECONDS = 15
 REQUESTED_SECONDS = 4
 # While Postfix defers or returns mail, a result is at most this old.
@@ -86,7 +86,7 @@ def review(check: str, status: cluster.Status, facts: Facts, folder: str, cache:
         if result.outcome == trial.UNTESTED:
             continue
         answered = before.after if before and before.admission == admission else ()
-        # A refused login stands, because it must not be repeated.
+        # A refused login must not be repeated, so its earlier result counts as the answer to a request.
         is_answer = result.at >= began or result.held_until > began
         after = tuple(one for one in requesters(node, result.name, admission, others) if is_answer or one in answered)
         answers[result.name] = Answer(admission, result.is_certain, after)

@@ -83,7 +83,7 @@ class HungNodeGuard:
             signal_corosync(signal.SIGSTOP)
 
     def stay_isolated(self, taken_addresses: List[str]) -> None:
-        """Takes the addresses that this node still has although another one announces them."""
+        """Continues corosync once the hang is over. Until then, removes the addresses that another node announces."""
         if not self.machine.is_running:
             self.is_isolated = self.has_failed = False
             signal_corosync(signal.SIGCONT)

@@ -34,7 +34,7 @@ class Monitor:
         self.passive_check = PassiveCheck(int(ocf.option("port")), self.settings.timeout)
         self.schedule = Schedule(self.settings, time.monotonic())
         self.suspected_since: Optional[float] = None
-        # What `question` has returned after the last test.
+        # The value of `question` after the last test. Another value makes a new test due.
         self.answered: object = None
         stepper.sensors.append(lambda facts: facts._replace(role=self.attempts.role()))
 
@@ -72,7 +72,8 @@ class Monitor:
         self.schedule.tested_at = now
         is_idle = not self.schedule.has_changed_lately(now) and not self.passive_check.has_clients(now)
         occasion = Occasion(is_idle, is_suspected=self.suspected_since is not None)
-        # The first attempt has begun with the silence that has caused the suspicion, if that has gone on since.
+        # If the passive check has seen a client wait for its greeting, that wait counts as the start of the first
+        # attempt.
         started = max(self.suspected_since or now, now - self.settings.timeout / 4)
         self.suspected_since = None
         decision = await self.stepper.step(lambda facts: facts._replace(crashed=self.crashed()), is_routine=True)

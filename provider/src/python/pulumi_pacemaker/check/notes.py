@@ -39,7 +39,7 @@ class Notes:
         return is_due
 
     def may_unblock(self) -> bool:
-        """A passed dialogue does not reset these tries."""
+        """Counts a restart by unblock.py, and returns False if there have been too many. A pass does not reset that."""
         tries = Tries(*self.values.get("unblocking", [])).spend(time.monotonic())
         if tries:
             self.values["unblocking"] = tries

@@ -1,4 +1,4 @@
-"""A test of Postfix that costs next to nothing. It asks only the kernel, and never connects."""
+"""Notices a hung Postfix between two tests, from the kernel's counters and sockets alone. It never connects."""
 
 import math
 import os
@@ -30,7 +30,7 @@ class PassiveCheck:
         return bytes(re.findall(rb"Tcp:(?: -?\d+){5} (\d+)", os.pread(self.counters, 8192, 0))[0])
 
     def ignore_past_connections(self) -> None:
-        """The connections since the last look were the check's own, or are found by `has_waiting_clients`."""
+        """Call it after a test, whose connections are no clients. A real client that still waits is found anyway."""
         self.connections, self.has_waiting_clients = self.count_connections(), True
 
     def has_clients(self, now: float) -> bool:

@@ -42,7 +42,7 @@ class PeriodicJobs:
         self.jobs[name].repeat(partial(logged, name, work), pause)
 
     def start(self, has_changed: bool) -> None:
-        """Each chore has one child at most. `has_changed` tells of a recent change of the cluster or the links."""
+        """Each job has one child at most. `has_changed` tells of a recent change of the cluster or the links."""
         status, facts, is_wanted = self.stepper.status, self.stepper.facts, self.settings.tests_intake
         self.repeat("the settings", self.review_settings, 0 if has_changed else SETTINGS_SECONDS)
         self.feature_set = features.lowest_feature_set(status) or self.feature_set
@@ -51,7 +51,7 @@ class PeriodicJobs:
         if is_wanted and self.stepper.decision.memory.evidence.state is State.PASSED:
             arguments = status, self.settings.service, self.node, self.notes, self.settings.timeout, self.cache
             self.repeat("the deliveries", partial(unblock.review_deliveries, *arguments), unblock.REVIEW_SECONDS)
-        # A move waits for the processors while the daemon starts, so these two leave out their first turn.
+        # The first call of `is_due` returns False, so these two jobs do not slow down a move while the daemon starts.
         if (is_wanted or facts.own.hops) and self.notes.is_due("hops", hops.pause_of(facts)):
             self.repeat("the next hops", partial(hops.publish, self.check, status, facts, self.cache))
         published = status.attributes(self.node).get(alerts.attribute_of(self.check), "")

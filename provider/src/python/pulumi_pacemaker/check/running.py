@@ -30,7 +30,7 @@ from pulumi_pacemaker.network.frames import packets_of
 from pulumi_pacemaker.network.rate_limit import RateLimit
 from pulumi_pacemaker.pacemaker import cluster, fencing
 
-# The longest pause between two looks at what the kernel says of Postfix and of the CIB.
+# The longest pause between two checks for a hung Postfix and for a change of the CIB.
 TICK_SECONDS = 0.25
 # Changes of the kernel's tables come in bursts.
 BURST_SECONDS = 0.02
@@ -60,7 +60,7 @@ class RunningCheck:
         return [self.tick(), self.test(), self.decide_when_due(), self.read_tables(), self.keep_gate()]
 
     def pulse(self, now: float) -> None:
-        """Pacemaker has run a monitor. Between two tests, the last one still counts."""
+        """Pacemaker has run a monitor. If nothing has changed, the gatekeeper gets the last test's result again."""
         self.pulsed_at = now
         if self.snapshot and not self.is_testing and self.monitor.answered and self.stepper.seen == self.stepper.mark:
             self.take_snapshot(now)
@@ -79,7 +79,7 @@ class RunningCheck:
         return self.guard.is_isolated or (self.gatekeeper is not None and self.gatekeeper.sensor.is_held())
 
     def withdraw(self) -> None:
-        """Deletes the attributes that only a running daemon can vouch for. This runs in a child."""
+        """Deletes the attributes that are valid only while the daemon runs. This runs in a child."""
         for attribute in (addresses.attribute_of(self.check), gatekeeper.attribute_of(self.check)):
             if self.stepper.status.attributes(self.node).get(attribute):
                 cluster.publish(attribute, self.node, None)
@@ -150,7 +150,7 @@ class RunningCheck:
                 if self.gatekeeper:
                     self.gatekeeper.follow_tables(tables)
                 self.monitor.schedule.note_change(time.monotonic())
-                # The step is late, so that it does not slow down a move.
+                # The step is delayed, so that it does not slow down a move.
                 self.stepper.alarm.set(time.monotonic() + RECHECK_SECONDS)
 
     async def keep_gate(self) -> None:

@@ -34,7 +34,7 @@ class Schedule:
         return self.has_changed_lately(now) or now < self.client_at + ACTIVE_SECONDS
 
     def is_due(self, is_asked: bool, suspected_since: Optional[float], now: float) -> bool:
-        """A Postfix that is only busy stays under suspicion, so that causes at most one test in each interval."""
+        """A busy Postfix can look hung to the passive check, so that causes at most one test in each interval."""
         if suspected_since is not None and now >= self.suspected_at + self.interval:
             self.suspected_at = now
             return True

@@ -1,7 +1,7 @@
 """Makes mail leave from the node's own address, unless the user has chosen a source.
 
-Every node has an nftables rule in advance, which thus applies to the first connection after a move or a loss of the
-carrier. The monitor then corrects the kernel's choice itself, which also works without nftables.
+Every node has an nftables rule in advance, so it also applies to the first connection after a move or a loss of the
+carrier. A periodic job then corrects the kernel's choice of the source, which also works without nftables.
 """
 
 import pwd

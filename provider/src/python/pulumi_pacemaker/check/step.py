@@ -1,4 +1,7 @@
-"""Observes, decides and acts. The steps take turns, and the part of each that asks Pacemaker runs in a child."""
+"""One step reads the cluster's status, calls `decide`, and carries out its actions.
+
+Only one step runs at a time. Whatever asks Pacemaker runs in a child process.
+"""
 
 import asyncio
 import contextlib
@@ -23,7 +26,8 @@ from pulumi_pacemaker.pacemaker.ocf import option, state_folder
 
 # A step may wait for several commands.
 STEP_SECONDS = 4 * cluster.COMMAND_TIMEOUT_SECONDS
-# How long an answer of Pacemaker serves a routine step while the CIB is unchanged, and where that cannot be told.
+# A routine step reuses the last status for the first time while the CIB is unchanged. It does so for the second time on
+# a node that cannot notice changes of the CIB.
 TRUSTED_SECONDS = 60
 PROMPT_SECONDS = 1
 
@@ -70,7 +74,7 @@ class Stepper:
         self.saved = SavedMemory(check)
         self.decision = Decision(self.saved.load(), [])
         self.turn = asyncio.Lock()
-        # It rings when a step is due that no attempt has caused.
+        # Schedules the steps that do not follow an attempt.
         self.alarm = Alarm()
         # The state of the CIB at the last step, and at the last call of `notice_changes`.
         self.mark: changes.Mark = {}

@@ -26,7 +26,7 @@ from pulumi_pacemaker.postfix.configuration import read_configuration
 from pulumi_pacemaker.postfix.instance import folder_of, setting
 from pulumi_pacemaker.postfix.reach import connect, wake
 
-# The pause between two looks at the deliveries.
+# The pause between two reviews of the deliveries.
 REVIEW_SECONDS = 20
 # This is shorter than the wait before "explain" warns, so that a restart which helps causes no warning.
 PATIENCE_SECONDS = 60
@@ -106,7 +106,7 @@ def hangs(hop: Hop, queue: str, seconds: float) -> bool:
             connection.sendall(b"QUIT\r\n")
 
     call = ChildCall(await_greeting, seconds)
-    # One look could fall between two sessions.
+    # A single reading could fall between two sessions.
     moments = (call.deadline - seconds / 2, call.deadline)
     is_busy = any(not call.ends_by(one) and sessions_at(hop.place(queue), greets=True) for one in moments)
     return call.result() == HUNG and not is_busy

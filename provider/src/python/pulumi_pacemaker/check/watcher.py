@@ -70,7 +70,7 @@ class Watcher:
         """This runs in the child of a step."""
         address_status, notes = self.stepper.address_status, self.stepper.children.notes
         text = json.dumps(fields_of(self.report), separators=(",", ":"))
-        # Pacemaker forgets the attributes of a node that it has lost sight of.
+        # Pacemaker deletes the transient attributes of a node that has left the cluster, so the CIB is compared too.
         if self.report and not text == notes.get("report") == address_status.published.get(self.node):
             cluster.publish(attribute_of(self.stepper.check), self.node, text)
             notes["report"] = text

@@ -48,7 +48,7 @@ class Agent:
         return now < self.pulsed_at + int(self.variables["OCF_RESKEY_CRM_meta_interval"]) / 1000 + IDLE_SECONDS
 
     def monitor(self, now: float) -> None:
-        """An agent that has just started, or whose last work has failed, always works."""
+        """An agent that has just started, or whose last run has failed, runs its task without a trigger."""
         is_sound = self.file.with_suffix(".works").exists()
         mark = self.job.children.notes.get("mark", {}) if is_sound else {}
         if not self.job.is_running and (self.triggers is None or self.triggers.is_due(mark, now)):

@@ -77,7 +77,7 @@ class Daemon:
             self.exit_code.set_result(code)
 
     def restart(self) -> None:
-        """A node that has stepped aside may be unable to start a daemon."""
+        """A node whose disk or log hangs may be unable to start a new daemon, so the running one stays."""
         if not (self.check and self.check.guard.is_isolated):
             self.end(RESTART)
 

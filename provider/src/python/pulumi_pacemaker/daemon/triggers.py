@@ -9,7 +9,7 @@ from pulumi_pacemaker.pacemaker import changes
 
 NETLINK_NETFILTER = 12
 NFTABLES_GROUP = 1 << 6
-# Pacemaker writes the CIB's file a moment after a change, so the next monitor looks too.
+# Pacemaker writes the CIB's file a moment after a change, so a task runs in two monitors in a row.
 RUNS = 2
 LONGEST_PAUSE_SECONDS = 120
 
@@ -18,14 +18,14 @@ class Triggers:
     def __init__(self) -> None:
         self.runs, self.ran_at = RUNS, -math.inf
         self.firewall = None
-        # On a kernel that refuses this, each monitor looks.
+        # On a kernel that refuses this, the task runs in each monitor.
         with contextlib.suppress(OSError):
             firewall = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_NONBLOCK, NETLINK_NETFILTER)
             firewall.bind((0, NFTABLES_GROUP))
             self.firewall = firewall
 
     def is_due(self, mark: changes.Mark, now: float) -> bool:
-        """`mark` is the state of the CIB at the last look."""
+        """`mark` is the state of the CIB when the task has last run."""
         if self.firewall is None or list(packets_of(self.firewall)) or not mark or changes.sample(mark) != mark:
             self.runs = RUNS
         if self.runs == 0 and now < self.ran_at + LONGEST_PAUSE_SECONDS:

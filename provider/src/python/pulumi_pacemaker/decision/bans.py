@@ -13,7 +13,7 @@ from pulumi_pacemaker.decision.verdicts import Verdict
 SLOW_NODE_SECONDS = 20
 # The time that another node takes to publish the same fault of the network.
 PUBLISH_SECONDS = 0.3
-# How much later than another node this one may recover from a fault that they share.
+# After a fault that the nodes share, this node may recover this much later than another one.
 LAG_SECONDS = 3
 # The time that an operator has to make the same change on all nodes.
 PATIENCE_SECONDS = 300
@@ -29,7 +29,7 @@ class Inquiry(NamedTuple):
 
     # The end of the wait for the nodes that have not answered.
     answers_by: Optional[float] = None
-    # Until then, the first failure needs no further attempt.
+    # Until then, the first failure is recent enough to ban this node without a further attempt.
     fresh_until: Optional[float] = None
     # Since when a better node is known.
     found_at: Optional[float] = None
@@ -41,7 +41,7 @@ class Delays(NamedTuple):
     has_report: bool = False
     # Whether the link has failed while no node was better.
     was_shared: bool = False
-    # When this node gives way for a failure, and for a loss.
+    # When this node gives way because its network fails, and when because it has lost a route or an address.
     settled_at: Optional[float] = None
     patient_until: Optional[float] = None
     held_until: Optional[float] = None
@@ -98,7 +98,7 @@ def inquire(inquiry: Inquiry, situation: Situation, evidence: Evidence, grade: i
 
 
 def has_better_network(situation: Situation, evidence: Evidence, grade: int) -> bool:
-    """Whether a node is better even if it turns out to have the fault of this node's Postfix."""
+    """Whether another node would be better than this one even if its Postfix had the same fault."""
     grades, failure = situation.grades, evidence.failure().grade
     return situation.could_serve(
         one
@@ -121,7 +121,7 @@ def advance(delays: Delays, situation: Situation, is_worse: bool, now: float) ->
             settled_at=now + facts.settings.round_seconds() + lag,
             hold_seconds=min(max(doubled, FIRST_HOLD_SECONDS), LONGEST_HOLD_SECONDS),
         )
-    # Nobody is in the middle of a change if a node comes up without a default route.
+    # A node that starts without a default route gives way at once, because no operator is changing the routes.
     is_new = not delays.has_report and any(one.fault == "no-default-route" for one in (facts.report or {}).values())
     patient_until = value_or(delays.patient_until, now if is_new else now + PATIENCE_SECONDS)
     return delays._replace(
@@ -161,14 +161,18 @@ def steps_back(situation: Situation, better: List[Node]) -> bool:
 
 
 def is_good_enough(other: int, own: int) -> bool:
-    """Whether a node with the grade `other` justifies a ban that is held. An equal one must serve somebody."""
+    """Whether a node with the grade `other` is a reason to keep a ban. An equal one must serve some clients."""
     if not fails(other):
         return True
     return other < own if serves_nobody(own) else other <= own
 
 
 def keeps_ban(situation: Situation, grade: int, is_held: bool) -> bool:
-    """A move is turned round only if no other node is as good. That to a suspected node ends with its first attempt."""
+    """Whether a banned node stays banned.
+
+    A move that is under way is reversed only if no other node is as good. The move to a suspected node counts as under
+    way until that node's first attempt.
+    """
     facts = situation.facts
     is_on_trial = facts.is_held_by_peer_with(Verdict.SUSPECTED)
     if is_held or is_on_trial or facts.has_address():

@@ -20,7 +20,7 @@ from pulumi_pacemaker.decision.verdicts import Verdict
 
 # A verdict that the CIB does not show after this time has been changed by somebody else.
 WRITE_SECONDS = 2
-# The pause between two looks at the cluster while this node's network fails, or while it may be needed.
+# How soon the decision is repeated while this node's network fails, or while a banned node may be needed.
 RECHECK_SECONDS = 1
 
 
@@ -44,7 +44,7 @@ class Decision(NamedTuple):
     is_waiting: bool = False
     # When to decide again even if no sensor has news.
     wake_at: Optional[float] = None
-    # The same for the next announcement, for which a recent status is enough.
+    # When the next announcement of the address is due.
     announce_at: Optional[float] = None
 
 
@@ -57,7 +57,7 @@ def decide(facts: Facts, memory: Memory, now: float) -> Decision:
     if not is_in_flight:
         is_asked = not is_shown and memory.verdict is Verdict.PASSED
         memory = accept_verdict(memory, facts, now)
-        # A pass that has begun before another node has asked for one is no answer.
+        # Another node has deleted this node's pass to request a new test. An attempt from before that does not count.
         if is_asked and is_pass:
             return Decision(memory, [], needs_attempt=True)
     situation = situation_of(facts)
@@ -105,7 +105,7 @@ def judge(situation: Situation, memory: Memory, now: float) -> Decision:
     worst = max(standings)
     open_fault = evidence.fault if verdict is Verdict.FAILING else None
     if open_fault:
-        # The other nodes act on the grade, so it shows a fault of Postfix only together with the outcome.
+        # The other nodes act on the grade, so it includes the fault of Postfix only once the verdict is final.
         reason, grade = f"fails: {open_fault.reason}", combined(network.grade, evidence.inferred.grade)
     elif worst.reason or (is_banned and hold):
         reason = f"{'fails' if fails(grade) else 'doubted'}: {worst.reason or hold}"
@@ -141,7 +141,10 @@ def verdict_of(facts: Facts, evidence: Evidence, is_inquiring: bool) -> Verdict:
 
 
 def publish(facts: Facts, verdict: Verdict, standing: Standing, is_lasting: bool) -> List[Action]:
-    """Each write makes the scheduler run, so only changes are written. A grade is there for as long as its verdict."""
+    """Each write makes the scheduler run, so only changes are written.
+
+    The grade is written before its verdict and deleted after it, so no node reads the verdict without it.
+    """
     own, reason = facts.own, standing.reason
     grade = None if standing.grade == implied_by(verdict) else standing.grade
     is_new = verdict is not own.verdict

@@ -97,7 +97,7 @@ def after_foreign_verdict(evidence: Evidence, facts: Facts, is_lifted: bool, now
 
 
 def after_start(evidence: Evidence) -> Evidence:
-    """A start ends a probation, but not a failure. Two nodes that fail could otherwise take turns without end."""
+    """A start ends a probation, but not a failure. Two failing nodes could otherwise swap the address without end."""
     if evidence.state is State.PROBATION:
         evidence = evidence._replace(state=State.UNTESTED, fault=None)
     return evidence._replace(probation=Probation())
@@ -128,7 +128,10 @@ def after_inspection(evidence: Evidence, attempt: Attempt) -> Evidence:
 
 
 def after_leaving(evidence: Evidence, is_excused: bool, now: float) -> Evidence:
-    """In cold standby, the stop may have ended the fault. A pass elsewhere shows that it is not the check's own."""
+    """Updates a cold standby after the address has moved away. The stop of Postfix may have ended its fault.
+
+    `is_excused` ends the failure early: a pass on another node shows that the fault was not one of the check itself.
+    """
     state, probation, history = evidence.state, evidence.probation, evidence.history
     if probation.retry_at is None:
         if state is State.FAILED:
@@ -159,7 +162,7 @@ def weigh(
     attempt, proven, is_running = facts.attempt, None, facts.role is Role.RUNNING
     if facts.own.runs_postfix:
         evidence = after_start(evidence)
-    # The Postfix of a banned node is about to stop in cold standby, and a late pass must not turn that move round.
+    # In cold standby, the Postfix of a banned node is about to stop, and a late pass must not reverse that move.
     is_stopping = not facts.is_hot and facts.own.runs_postfix and facts.own.verdict is Verdict.BANNED
     if attempt and facts.role is not Role.NONE and not is_stopping:
         # A cold standby repeats an attempt only to prove that a service hangs.

@@ -120,7 +120,7 @@ class Facts(NamedTuple):
     attempt: Optional[Attempt] = None
     # What the sensor of this node's network has found. The CIB may not have it yet.
     report: Optional[Report] = None
-    # These are given only together with a look at the kernel.
+    # The floating addresses on this node. It is empty unless the network's sensor has read the kernel's tables.
     addresses: Tuple[Address, ...] = ()
     # The resources that wait here for the end of their failure-timeout.
     crashed: Tuple[str, ...] = ()

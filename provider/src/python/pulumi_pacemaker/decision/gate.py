@@ -14,19 +14,23 @@ SERVED, CUT_OFF, TAKEN = "served", "cut-off", "taken"
 
 # For this long after a test, the start of the gate needs no further one.
 FRESH_SECONDS = 2
-# It takes longer to find that another machine fails. A new test would close the gate, and so abort each later start.
+# Finding that another machine takes no mail is slow, so that result counts for longer. A new test would close the gate,
+# and so abort each later start.
 FRESH_FAILURE_SECONDS = 30
 # The longest time from the start of the gate to that of the address, which may follow a cloud's agent.
 START_SECONDS = 120
-# An earlier holder that meets another machine is silent for this long, in which a sound one announces the address.
+# When two holders meet, the one in the state HOLDING announces nothing for this long. If the other one works, it
+# announces the address meanwhile.
 QUIET_SECONDS = 2.5
-# A later holder gives way if the other machine goes on announcing for this long. Of two later holders, the one with the
-# smaller Ethernet address has left before the second time ends. That one is for a machine that cannot give way.
+# A holder in the state TAKEN gives way if the other machine goes on announcing. The first time applies if that machine
+# has the greater Ethernet address, so of two such holders only one leaves. The second time applies otherwise, in case
+# the other machine cannot give way.
 OUTRANKED_SECONDS = 3
 PATIENCE_SECONDS = 7
 # A holder that has been heard for this long has also heard any other one.
 STEADY_SECONDS = 2
-# The score of a later holder outlasts the return of its peers by this time, in which Pacemaker probes them.
+# The attribute "taken", and with it its location score, outlasts the return of the other nodes by this time, in which
+# Pacemaker probes them.
 PROBE_SECONDS = 10
 
 
@@ -60,7 +64,7 @@ class Rival(Enum):
 
     UNKNOWN = 0
     NONE = 1
-    # Its gatekeeper vouches for its Postfix, which may be too busy to greet.
+    # Its gatekeeper announces the address, which shows that its Postfix works, even if that is too busy to greet.
     ANNOUNCES = 2
     # It answers for the address, and nothing shows yet that it takes no mail.
     ANSWERS = 3
@@ -92,7 +96,7 @@ class Gate(NamedTuple):
     state: GateState = GateState.OPEN
     # Why the gate is closed.
     reason: str = ""
-    # When the position ends by itself: for CLOSED at the earliest, and for the others at the latest.
+    # When the state ends by itself: for CLOSED at the earliest, and for the others at the latest.
     until: Optional[float] = None
     fresh_until: Optional[float] = None
     # Since when the holder hears another machine at the address, and since when that announces it.
@@ -160,13 +164,14 @@ def with_address(facts: GateFacts, gate: Gate, now: float) -> Gate:
         return Gate(GateState.CLOSED, SERVED)
     if gate.state is GateState.TAKEN:
         return changed_after(gate, facts.membership is Membership.WHOLE, PROBE_SECONDS, GateState.HOLDING, now)
-    # A holder that announces the address has the clients: at once in spite of another machine, and else after a while.
+    # A holder that announces the address has the clients. That counts at once if it has met another machine, and
+    # otherwise after STEADY_SECONDS.
     has_clients = is_apart and facts.is_heard and announces(facts, gate, now)
     return changed_after(gate, has_clients, STEADY_SECONDS if gate.met_at is None else 0, GateState.TAKEN, now)
 
 
 def changed_after(gate: Gate, condition: bool, seconds: float, state: GateState, now: float) -> Gate:
-    """The gate gets the position once the condition has held for this long."""
+    """The gate enters the state once the condition has held for this long."""
     until = value_or(gate.until, now + seconds) if condition else None
     return gate._replace(state=state, until=None) if has_come(now, until) else gate._replace(until=until)
 

@@ -1,4 +1,4 @@
-"""Compares what the fixed next hops answer the nodes. A refusal counts against a node only if it is that node's own.
+"""Compares the answers that the nodes get from the fixed next hops. Only a refusal of one node counts against it.
 
 The nodes try at different times, so an outage of a next hop first looks like the refusal of one node. The proof is
 therefore a sequence: this node is refused, then another node is served, and then this node is refused again.
@@ -23,7 +23,7 @@ class Answer(NamedTuple):
     admission: int
     # Whether it is a fault even if all nodes get this answer.
     is_certain: bool = False
-    # The nodes that had called for this trial when it began.
+    # The nodes that had requested this trial when it began.
     after: Tuple[str, ...] = ()
 
 
@@ -32,7 +32,10 @@ Answers = Dict[str, Answer]
 
 
 def requesters(node: str, route: str, admission: int, others: Dict[str, Answers]) -> Tuple[str, ...]:
-    """The nodes that call for a trial of this one: those that are worse off, and better ones that have answered it."""
+    """The nodes whose answers request a trial on this node.
+
+    Those are the nodes with a worse answer, and those with a better one that have tried at this node's request.
+    """
     answers = [(name, one[route]) for name, one in sorted(others.items()) if route in one]
     return tuple(
         name for name, one in answers if one.admission < admission or (one.admission > admission and node in one.after)

@@ -8,7 +8,7 @@ from pulumi_pacemaker.decision.facts import Address, Facts
 # The kernel and Pacemaker must disagree for this long, so that a start or a stop is not taken for a fault.
 PROOF_SECONDS = 2
 RETRY_SECONDS = 15
-# A failure of an address is put down to the network for this long after a fault.
+# For this long after a fault of the network, a failure of an address counts as its consequence, and is cleaned up.
 AFTERMATH_SECONDS = 60
 # After a move or a fault, the address is announced every second for this long.
 EAGER_SECONDS = 30

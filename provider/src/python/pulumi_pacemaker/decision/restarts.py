@@ -32,7 +32,7 @@ def restarts_postfix(situation: Situation, verdict: Verdict, fault: Fault) -> bo
     """A Postfix that is not at fault goes on delivering, which may be what empties a full queue."""
     if verdict is Verdict.BANNED:
         return fault.is_in_postfix and situation.facts.is_hot
-    # Without the test of the network, Postfix would have moved to the node without a link, and so have ended its hang.
+    # The other node has no link, so Postfix stays here. A move would have ended its hang, and a restart does the same.
     has_peer_without_link = Grade.LINK in situation.grades.values()
     return fault.is_in_postfix and verdict is Verdict.FAILED and not fault.causes and has_peer_without_link
 

@@ -20,11 +20,11 @@ class Situation(NamedTuple):
         return [one for one in self.facts.peers if one.verdict is not Verdict.BANNED]
 
     def better_nodes(self, below: int) -> List[Node]:
-        """Those of them that have a smaller grade than this."""
+        """The other nodes that are not banned, and have a smaller grade than `below`."""
         return [one for one in self.open_nodes() if self.grades[one.name] < below]
 
     def rivals(self, below: int) -> List[Node]:
-        """Those of them whose own check vouches for that grade. Only these are a reason to begin a ban."""
+        """The better nodes whose check runs and has no attempt failing. Only these are a reason to begin a ban."""
         return [one for one in self.better_nodes(below) if one.runs_check and one.verdict is not Verdict.FAILING]
 
     def could_serve(self, nodes: Iterable[Node]) -> bool:
@@ -43,7 +43,7 @@ class Situation(NamedTuple):
         return self.could_serve(one for one in served if not fails(self.grades[one.name]))
 
     def served_instead(self) -> List[str]:
-        """The nodes that prove that a next hop refuses this node for its own sake."""
+        """The nodes that prove that a next hop refuses this node and not all nodes."""
         return nodes_served_instead(self.facts.own.name, self.facts.own.hops, self.facts.hops_of_peers())
 
     def refusal(self) -> Standing:

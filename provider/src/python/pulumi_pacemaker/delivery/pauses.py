@@ -1,4 +1,4 @@
-"""Tells whether a process still looks after the pause of new connections that gracePeriod makes."""
+"""Tells whether a process still renews the pause of new connections that gracePeriod makes."""
 
 from pathlib import Path
 from typing import Optional

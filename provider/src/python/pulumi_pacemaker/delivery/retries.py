@@ -16,7 +16,7 @@ def hops_folder() -> Path:
 
 
 def request_file(service: str) -> Path:
-    """This file is as old as the last request. An automatic drain that has ended before it does not pause."""
+    """The modification time is that of the last request. The first automatic drain after it starts at once."""
     return hops_folder() / f"{service}.retry"
 
 

@@ -49,7 +49,7 @@ class Dialogues:
         self.deadline = inspection.began + DIALOGUE_SECONDS
 
     def test(self, service: Service) -> Result:
-        """The port is visited last, because a fault that shows there is logged, and may be mailed to the postmaster."""
+        """The session at the port comes last, because Postfix logs its faults, and may mail them to the postmaster."""
         is_stuck = service is self.plan.services[0] and looks_stuck(port_of(service))
         if is_stuck and self.request.is_repeated and is_suspended(port_of(service)):
             return {"outcome": "suspended"}
@@ -58,7 +58,8 @@ class Dialogues:
             return at_port
         result: Result = {"outcome": "answered"}
         is_stand_alone = self.request.needs_mail and can_start(self.plan.receiver_of(service))
-        # A session at the port passes permit_mynetworks, so it cannot speak for the parts behind that.
+        # A session at the port passes permit_mynetworks, so it does not reach the restrictions after that. Their parts
+        # are tested directly.
         sends_envelope = self.request.needs_mail and not is_stand_alone
         failed = self.inspection.refusing() if sends_envelope else self.queue_defects() if is_stand_alone else []
         if failed:
@@ -135,7 +136,10 @@ class Dialogues:
         return self.judge_fault(service, content) if content.faults else None
 
     def ask_without_servers(self, service: Service) -> Optional[Result]:
-        """Returns a failure or None. Sessions that wait for a hung daemon of Postfix keep a server's workers too."""
+        """Repeats the dialogue without the busy servers, and returns a failure or None.
+
+        A server also looks busy if its sessions only wait for a hung daemon of Postfix.
+        """
         others = Dialogues(self.request, self.plan, self.inspection.anew(has_workers=False), self.session_times)
         result = others.ask_about_content(service, content_service(service))
         return result if result and result["outcome"] in FAILURES else None

@@ -67,7 +67,7 @@ def test_database(table: str, origin: Origin, seconds: float) -> Optional[str]:
     path = table.partition(":")[2]
     if os.path.isabs(path) and not os.path.exists(path):
         return "missing"
-    # The steps end before the caller's limit, so that a host which hangs does not hide one that has answered.
+    # The queries end before the caller's limit, so that a host which hangs does not hide one that has answered.
     calls = [ChildCall(partial(query, table, host, origin), 0.9 * seconds) for host in hosts_of(table) or [""]]
     problems = [call.result() for call in calls]
     if None in problems:

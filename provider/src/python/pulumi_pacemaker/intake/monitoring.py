@@ -1,4 +1,4 @@
-"""The intake test for monitoring. It adds what Postfix's log says of real clients, and needs no proof."""
+"""The intake test for monitoring. It moves nothing, so it may also report what Postfix's log says of real clients."""
 
 import json
 import os

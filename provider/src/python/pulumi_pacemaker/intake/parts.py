@@ -1,4 +1,7 @@
-"""Tests the queue, the servers and the tables that a message needs, all at the same time and each within a limit."""
+"""Tests the parts that Postfix needs to accept a message: the queue, tables, certificates and other servers.
+
+All are tested at the same time, each in a child process with a time limit.
+"""
 
 import re
 import time
@@ -134,7 +137,10 @@ def serving_unit(server: Server, origin: Origin) -> Optional[str]:
 
 
 def time_left(seconds: float, began: float) -> float:
-    """A wait that starts a little after its test has begun still ends on time, so that the cluster acts no later."""
+    """The rest of a time limit that counts from `began`, but at least three quarters of it.
+
+    A wait that starts a little late thus ends on time, and does not delay a failover.
+    """
     return max(began + seconds - time.monotonic(), 0.75 * seconds)
 
 

@@ -42,8 +42,8 @@ sasl_sender=
 BUSY = "busy"
 KINDS_WITH_WORKERS = ("milter", "policy", "filter")
 
-# At these shares of its time limit, the sessions of a server that is still silent are read. One look could fall between
-# two sessions.
+# At these fractions of its time limit, the sessions of a server that is still silent are read. A single reading could
+# fall between two sessions.
 SAMPLE_SHARES = (0.4, 0.7)
 GREETING_SHARE = 0.9
 

@@ -20,7 +20,7 @@ class Request(NamedTuple):
     reply_seconds: float
     # Without this, Postfix only has to greet.
     needs_mail: bool = True
-    # Whether the test goes on after RCPT, and visits the port although nothing suggests a fault there.
+    # Whether the test goes on after RCPT, and connects to the port although nothing suggests a fault there.
     is_thorough: bool = True
     # Whether the previous test has failed.
     is_retry: bool = False

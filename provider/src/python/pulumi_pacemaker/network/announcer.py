@@ -16,7 +16,7 @@ class Announcer:
         self.announced_at: Dict[str, float] = {}
 
     def announce(self, tables: Tables, addresses: Iterable[str]) -> None:
-        """If the allowance has no room for all of them, the others come first the next time."""
+        """If the rate limit does not allow all of them, those that were left out come first the next time."""
         for address in sorted(addresses, key=lambda one: self.announced_at.get(one, 0)):
             link = tables.links.get(holder_of(tables, address))
             if link and link.mac and self.rate_limit.room():

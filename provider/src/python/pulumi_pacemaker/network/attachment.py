@@ -1,6 +1,6 @@
 """Describes how this node is attached to the network of a floating address, and finds what it lacks.
 
-No configuration says which routes and addresses a node should have. The other nodes are the measure.
+No configuration says which routes and addresses a node should have, so it is compared with the other nodes.
 """
 
 import ipaddress
@@ -15,9 +15,9 @@ MOST_GATEWAYS = 3
 
 
 class Attachment(NamedTuple):
-    """Each node tells this to the others."""
+    """Each node publishes this in the attribute CHECK_network. The names of the fields are part of that format."""
 
-    # diagnosis/network.ts has the words. It names the gravest fault, and `mute` and `loss` tell the others.
+    # The gravest fault, as a word that diagnosis/network.ts lists. `mute` and `loss` show further ones.
     fault: str = ""
     interface: str = ""
     # A fixed address of the interface.
@@ -68,7 +68,10 @@ class Scope(NamedTuple):
 
 
 class History:
-    """The destinations, and "address" for one of its own, that a node has had, and that it has lacked as a standby."""
+    """The destinations of the routes that this node has had, and of those that it has lacked as a standby.
+
+    The entry "address" stands for a fixed address of its own.
+    """
 
     def __init__(self) -> None:
         self.had: Set[str] = set()

@@ -1,4 +1,4 @@
-"""Listens at a floating address for other machines, and tests whether this node hears any host at all.
+"""Listens for other machines that claim a floating address, and tests whether this node hears any host at all.
 
 Silence is counted in requests and not in seconds, so a process that gets no processor time finds no fault.
 """
@@ -21,10 +21,12 @@ from pulumi_pacemaker.network.kernel import Link, family_of
 
 # A holder announces its address once a second.
 ANNOUNCEMENT_SECONDS = 1.5
-# This many of its requests without an announcement show that its Postfix has failed.
+# A holder also asks for its own address in each round, and announces it only while its Postfix works. This many of its
+# requests without an announcement therefore show that its Postfix has failed.
 WITHHELD_ANNOUNCEMENTS = 2
-# Each start of the address is announced. For this long after an announcement, a machine that answers for the address
-# and has never announced it is therefore a proxy. Without a recent one, a proxy may be all that is heard of a holder.
+# Each start of the address is announced. So for this long after any announcement, a machine that answers for the
+# address and has never announced it counts as an ARP proxy, and is ignored. Later it counts as a holder, because only
+# the answers of a proxy may show that there is one.
 WITNESS_SECONDS = 30
 # After this many requests without any frame, an announcement may have been missed.
 DEAF_ROUNDS = 4

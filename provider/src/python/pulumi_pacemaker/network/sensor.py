@@ -24,7 +24,7 @@ MOST_WITNESSES = 4
 
 
 class LinkProbe:
-    """Remembers who answers on one interface."""
+    """Sends ARP requests or neighbour solicitations on one interface, and remembers which hosts answer."""
 
     def __init__(self, link: kernel.Link) -> None:
         self.port = Port(link)
@@ -112,7 +112,7 @@ class Sensor:
                 self.probes[link.name].port.link = link
 
     def next_round(self) -> None:
-        """An interface for which the allowance has no room misses the round, and comes first in the next one."""
+        """An interface for which the rate limit leaves no frame misses the round, and comes first in the next one."""
         for name, probe in sorted(self.probes.items(), key=lambda one: one[1].turn):
             here = {address: one for address, one in self.attachments.items() if one.interface == name}
             gateways = {gateway for one in here.values() for gateway in one.gateways}

@@ -40,7 +40,8 @@ from pulumi_pacemaker.postfix.maillog import read_log
 # The pause between two trials. After a refusal, it begins with the shorter one, and grows with the refusal's age.
 PAUSE_SECONDS = 300
 SHORT_PAUSE_SECONDS = 30
-# A next hop may block a client that it rejects often. After this many objections in a row, nothing shortens the pause.
+# A next hop may block a client that it rejects often. After this many rejected envelopes in a row, the next trial
+# always waits for PAUSE_SECONDS.
 MOST_OBJECTIONS = 3
 # A refused login is not repeated for this long. The wait doubles, because a provider counts failures over hours.
 FIRST_HOLD_SECONDS = 900
@@ -60,7 +61,7 @@ class Result(NamedTuple):
     # While the login is not repeated, the end of that wait.
     held_until: float
     at: float
-    # When the next hop has last served the route as it is now, or else when that was first tried.
+    # When the next hop has last accepted this route with its present settings, or else when these were first tried.
     since: float
     has_served: bool
     objections: int
@@ -111,7 +112,7 @@ class Record:
         self.file = folder_for(folder) / "record"
         self.results: Dict[str, Result] = {}
         self.holds: Dict[str, Hold] = {}
-        # The tables that the routes depend on, and the state of all files at the last look.
+        # The tables that the routes depend on, and a digest of the state of all files at the last trial.
         self.files: List[str] = []
         self.stamp = ""
         # Another release may have written other fields. Without the stamp, all routes are tried anew.
@@ -203,7 +204,7 @@ class Round:
     def note(self, route: Route, trial: Trial, held_until: float) -> None:
         earlier, now, is_served = self.earlier(route), time.monotonic(), trial.outcome == SERVED
         has_served = is_served or (earlier is not None and earlier.has_served)
-        # A next hop that has taken these addresses before does not refuse them for their own sake.
+        # The next hop has accepted the same envelope before, so it now refuses the node and not the envelope.
         if has_served and not is_served and LASTING_REFUSAL.search(trial.reason):
             trial = trial._replace(is_certain=True)
         objections = 1 + (earlier.objections if earlier else 0) if trial.is_objection() else 0

@@ -11,7 +11,7 @@ import pwd
 import re
 from typing import Dict, Iterable
 
-# By the path of each header, its first word.
+# A mark identifies a state of the CIB. It has the first word of each header, by the header's path.
 Mark = Dict[str, bytes]
 HEADERS = "/dev/shm/qb-*/qb-event-cib_*-header"
 

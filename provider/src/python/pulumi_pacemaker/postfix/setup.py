@@ -24,7 +24,7 @@ from pulumi_pacemaker.postfix.sasl import server_files
 from pulumi_pacemaker.postfix.surroundings import find_surroundings
 from pulumi_pacemaker.postfix.temporary import has_temporary
 
-# Stands in for the value of mynetworks, which has to be overridden.
+# postconf gets this in place of mynetworks, which it may be unable to compute. The real value is put in afterwards.
 NETWORKS = "@mynetworks@"
 
 

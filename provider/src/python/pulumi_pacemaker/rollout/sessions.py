@@ -95,8 +95,9 @@ class OldSessions:
         self.sending: Dict[Client, int] = {}
         # The reply that these wait for may depend on a new daemon.
         self.broken: Set[Client] = set()
-        # So may that of these, unless it is the reply to a message, which they would send again after a reset. It is
-        # kept back until smtpd has sent it. The transaction, which is recorded here, has then ended or not.
+        # The reply to these may depend on a new daemon too, but may also be the reply to a message, which the client
+        # would send again after a reset. So the reply is dropped until smtpd has written it. Whether the transaction
+        # that is recorded here has ended then tells the two cases apart.
         self.withheld: Dict[Client, str] = {}
 
     def read_sessions(self) -> Dict[Client, smtpd.Session]:

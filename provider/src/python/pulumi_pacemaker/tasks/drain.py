@@ -20,7 +20,7 @@ from pulumi_pacemaker.postfix import instance, queued
 from pulumi_pacemaker.postfix.configuration import seconds_of
 from pulumi_pacemaker.postfix.refusals import recipient_table
 
-# Postfix's pickup looks at the maildrop queue this often.
+# Postfix's pickup scans the maildrop queue this often.
 PICKUP_SECONDS = 60
 # A message that pickup leaves in the maildrop queue for this long has been postponed by a milter.
 POSTPONED_SECONDS = 5
@@ -28,7 +28,7 @@ STOP_TIMEOUT_SECONDS = 50
 
 
 def settings() -> Any:
-    """The launcher has `DrainSettings` of agent/files.ts. It loses them just before autoDrain is turned off."""
+    """The launcher exports `DrainSettings` of agent/files.ts, except while autoDrain is being turned off."""
     return json.loads(os.environ.get("DRAIN_SETTINGS") or "null")
 
 
@@ -41,7 +41,7 @@ def config_folder(cache: Cache) -> str:
 
 
 def ended_file(resource: str) -> Path:
-    """This file is as old as the end of the last drain."""
+    """The modification time of this file is the end of the last drain."""
     return ocf.state_folder() / f"{resource}.ended"
 
 
@@ -88,7 +88,7 @@ def unknown_member(status: cluster.Status, service: str, known: List[str]) -> Op
 
 
 def is_outdated(status: cluster.Status, node: str) -> bool:
-    """Old routes may lead to a server that does not know the recipient."""
+    """An outdated node must not return mail: its old routes may lead to a server that lacks the recipient."""
     nodes = [one for one in status.cib.findall("configuration/nodes/node") if one.get("uname") == node]
     return any(pair.get("name", "").startswith("pulumi-outdated-") for one in nodes for pair in one.iter("nvpair"))
 

@@ -15,9 +15,9 @@ from pulumi_pacemaker.tasks.progress import NEW_SECONDS, Progress, Step, is_sett
 from pulumi_pacemaker.tasks.sockets import Client
 from pulumi_pacemaker.tasks.stack import Stack, ports
 
-# A look at all sessions costs more than a count of them.
+# Reading the state of each session costs more than counting them, so it is done less often.
 POLL_SECONDS = 0.05
-# Before the pause, no client waits for the next look.
+# Before the pause, no client is kept waiting, so the sessions are read less often still.
 SLOW_POLL_SECONDS = 0.2
 # After the period, smtpd gets this time for the replies that it owes. A client sends a message twice without its reply.
 REPLY_SECONDS = 2
@@ -57,9 +57,9 @@ class Ending:
         return {} if self.filters is None else smtpd.sessions(connections, self.filters)
 
     def await_silent(self) -> bool:
-        """Waits until each session that is outside of a transaction now has spoken, or has proved idle.
+        """Waits until each session that is outside of a transaction now has sent a command, or has proved idle.
 
-        Returns False if the planned stop is off meanwhile, as after a fault.
+        Returns False if the planned stop has been cancelled meanwhile, as after a fault.
         """
         deadline, next_stack_check = time.monotonic() + NEW_SECONDS, time.monotonic() + pause.RENEWAL_SECONDS
 
@@ -95,9 +95,10 @@ class Ending:
                 client: self.progress[client].next_step(one, client in marks.held, sessions.is_resetting)
                 for client, one in found.items()
             }
-            # The rule for RSET is older than this look, so it meets a sending Postfix before the one for MAIL can.
+            # A sending Postfix reconnects after a reset at RSET, but defers its mail after one at MAIL. Clients are
+            # therefore marked for a reset at MAIL only once the rule for RSET is in force.
             served = {client for client, one in found.items() if one.transaction and sessions.is_resetting}
-        # A failed look lifts all holds.
+        # If the sessions could not be read, `steps` is empty, and all holds are lifted.
         held = {client for client, step in steps.items() if step is not Step.PASS}
         with self.tolerating_errors():
             sessions.mark(marks._replace(held=held, served=marks.served | served))

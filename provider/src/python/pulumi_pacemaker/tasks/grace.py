@@ -23,7 +23,8 @@ from pulumi_pacemaker.tasks import pause
 from pulumi_pacemaker.tasks.ending import Ending
 from pulumi_pacemaker.tasks.stack import Stack, declared_addresses
 
-# New clients wait for each millisecond after the last session, and a late end can cost them a whole second more.
+# New clients are paused until the end of the last session is noticed. One that just misses the end of the pause repeats
+# its SYN only a second later.
 POLL_SECONDS = 0.002
 # Some clients send RSET before their first message, and do not connect again. They get this time to pass that point.
 HEAD_START_SECONDS = 1
@@ -81,7 +82,7 @@ def in_transfer() -> Set[str]:
 
 
 class Deliveries:
-    """Compares the queue with an earlier look at it, to tell mail that is leaving from a backlog."""
+    """Samples the queue repeatedly, to tell mail that is leaving from a backlog."""
 
     def __init__(self, queue: str, deadline: float) -> None:
         self.queue = queue

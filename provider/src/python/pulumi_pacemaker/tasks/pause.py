@@ -104,7 +104,7 @@ def begin(service: str, addresses: Set[str], end_of_grace: float) -> None:
 
 
 def keep_up(service: str, addresses: Set[str], table: str, deadline: float) -> None:
-    """Returns when the address has left, when Postfix listens here again, or when the planned stop is off."""
+    """Renews the pause until the address has left, Postfix listens here again, or the planned stop is cancelled."""
     renewed, has_stopped = time.monotonic(), False
     while pauses.owner_of(service) == os.getpid() and time.monotonic() < deadline:
         is_listening = sockets.is_listening(ports(), addresses)

@@ -37,8 +37,8 @@ class Progress:
     def __init__(self) -> None:
         self.transactions: Set[str] = set()
         self.holds = 0
-        # The bytes received at the last look inside of a transaction. If none follow, the client's next command is the
-        # first one after that transaction.
+        # The bytes received when the session was last seen in a transaction. While that count stays the same, the
+        # client has not sent its first command after the transaction.
         self.received_in_transaction: Optional[int] = None
         # The bytes received at the last hold. A client whose segment was dropped seems silent until it repeats it.
         self.received_at_hold: Optional[int] = None
@@ -55,7 +55,7 @@ class Progress:
         return needed + 2 * connection.round_trip_seconds - connection.silent_seconds
 
     def has_stayed_settled(self, session: Session) -> bool:
-        """One look is not atomic, so two in a row must agree."""
+        """A session's state is not read atomically, so two readings in a row must agree."""
         last, self.last = self.last, session
         return (
             last is not None
@@ -66,7 +66,7 @@ class Progress:
         )
 
     def next_step(self, session: Session, is_held: bool, may_interrupt: bool) -> Step:
-        """`is_held` tells whether the hold was in force before this look."""
+        """`is_held` tells whether the hold was in force before the state of the session was read."""
         has_stayed_settled = self.has_stayed_settled(session)
         is_reused = may_interrupt and len(self.transactions) > 1
         if session.transaction:
@@ -82,10 +82,10 @@ class Progress:
         return step
 
     def step_in_transaction(self, session: Session, is_held: bool, may_interrupt: bool) -> Step:
-        """Holds a session that is reused while smtpd works, in case that is on the end of the message.
+        """Holds a reused session while smtpd works, because smtpd may be working on the end of the message.
 
-        The next command is then the one with which a sending Postfix tests the connection. A reset at any later point
-        would make it defer mail.
+        The client's next command is then the one with which a sending Postfix tests a cached connection. A reset at any
+        later point would make that Postfix defer mail.
         """
         self.received_in_transaction = session.connection.bytes_received
         if session.transaction not in self.transactions:

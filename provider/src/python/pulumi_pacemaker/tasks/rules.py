@@ -1,8 +1,8 @@
 """The nftables tables of a planned move.
 
-Two make a new connection wait, because the client repeats a request without an answer. The third ends open
-connections. No table accepts or alters a packet, so they work beside any other firewall. None affects the loopback
-address, from which the health check connects.
+`pause_table` and `noreset_table` make a new connection wait, because a client repeats a SYN that gets no answer.
+`reuse_table` ends open connections. No table accepts or alters a packet, so they work beside any other firewall. None
+affects the loopback address, from which the health check connects.
 """
 
 import ipaddress

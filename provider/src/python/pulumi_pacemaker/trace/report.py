@@ -54,7 +54,7 @@ def with_hashed_folders(folder: str, depth: int = 3) -> Iterator[str]:
 
 
 def find_queues(directory: str, ids: Set[str]) -> Dict[str, str]:
-    """The queue of each message that has a file. It looks twice, because Postfix may be moving the file."""
+    """The queue of each message that has a file. It searches twice, because Postfix may be moving the file."""
     found: Dict[str, str] = {}
     for queue in QUEUES * 2:
         missing = ids - set(found)

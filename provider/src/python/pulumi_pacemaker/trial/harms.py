@@ -1,4 +1,4 @@
-"""A harm refuses a change until the program accepts it by its name, which is the subject of its finding."""
+"""A harmful change is refused until the program lists its name in `accept`. That name is the subject of the finding."""
 
 import hashlib
 from typing import Iterable, List, NamedTuple

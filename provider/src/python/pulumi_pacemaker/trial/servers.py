@@ -1,4 +1,4 @@
-"""Decides what it means for a change that a server does not answer."""
+"""Tries the servers that a configuration names, and decides whether one that does not answer blocks the change."""
 
 import time
 from typing import Callable, Dict, List, NamedTuple
