@@ -5,11 +5,11 @@ import { Module } from "node:module";
 import { join } from "node:path";
 import { compileFunction } from "node:vm";
 import * as pacemaker from "../../../provider/src";
-import { withEncryptedSecrets } from "../../../provider/src/handlers/encryptedSecrets";
-import { createHandlers, type Handlers } from "../../../provider/src/handlers/handlers";
-import { runPulumiCli } from "../../../provider/src/pulumi/cli";
-import { resourceTypes } from "../../../provider/src/resources/registry";
-import { Deployment } from "../../../provider/src/lifecycle/deployment";
+import { withEncryptedSecrets } from "../../../provider/src/engine/handlers/encryptedSecrets";
+import { createHandlers, type Handlers } from "../../../provider/src/engine/handlers/handlers";
+import { runPulumiCli } from "../../../provider/src/engine/pulumi/cli";
+import { resourceTypes, service } from "../../../provider/src/registry";
+import { Deployment } from "../../../provider/src/engine/lifecycle/deployment";
 import { createPool, type Transport } from "../../../provider/src/ssh/pool";
 import type { Command, Ports, Request } from "./index";
 import { connectLog, separateSdkConnections, serveProgram, serveProvider } from "./servers";
@@ -28,6 +28,7 @@ class Run {
     this.deployment = new Deployment({
       transport,
       resourceTypes,
+      service,
       engine: {
         cliArguments: () => command.args,
         isUpdating: () => command.args[0] !== "preview",
