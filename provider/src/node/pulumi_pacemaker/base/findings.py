@@ -1,4 +1,4 @@
-"""What the trial reports. engine/files/trial.ts describes the format, and mail/configuration/trial.ts has the wording."""
+"""What the trial reports. files/trial.ts describes the format, and configuration/trial.ts has the wording."""
 
 import json
 import re

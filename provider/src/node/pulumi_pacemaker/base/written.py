@@ -1,4 +1,4 @@
-"""Reads the extended attributes with which engine/files/node.py marks a large file, so that nobody has to read it again."""
+"""Reads the extended attributes with which files/node.py marks a large file, so that nobody has to read it again."""
 
 import contextlib
 import os

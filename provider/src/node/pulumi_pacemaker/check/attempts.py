@@ -71,7 +71,7 @@ class Attempts:
         )
 
     def declared_ports(self, role: Role) -> List[int]:
-        """A port may belong to another member of the group. `healthCheckMeta` in pacemaker/model/healthCheck.ts has the name."""
+        """A port may belong to another member of the group. `healthCheckMeta` in model/healthCheck.ts has the name."""
         declared = self.stepper.status.meta(self.stepper.check, "listening-ports")
         return list(map(int, re.findall(r"\d+", declared))) if self.runs_whole_group(role) else []
 

@@ -1,6 +1,6 @@
 """A node is sound, doubted, or fails. Its grade also orders the nodes of one kind: the smaller grade is the better one.
 
-The numbers are published in the CIB, where pacemaker/model/healthCheck.ts and resources/agents/launcher.sh read them too. A grade
+The numbers are published in the CIB, where model/healthCheck.ts and agents/launcher.sh read them too. A grade
 that is read from there can be any number, so the functions take an int. Grades are only compared, never calculated.
 """
 

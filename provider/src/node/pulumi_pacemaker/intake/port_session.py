@@ -18,41 +18,8 @@ from pulumi_pacemaker.postfix.configuration import Service, is_chrooted, seconds
 from pulumi_pacemaker.postfix.needs import packed, port_of
 from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Fault, Session
 
-<<<<<<<< HEAD:provider/src/node/pulumi_pacemaker/intake/port_session.py
 # Only a socket that listens at all addresses takes a connection to this one.
 UNUSED_LOOPBACK = "127.0.0.2"
-========
-# An `Intake` of mail/intake/model/intake.ts, whose defects are still of the class Defect.
-Result = Dict[str, Any]
-
-
-class Request(NamedTuple):
-    """`IntakeRequest` in mail/intake/model/intake.ts describes the fields."""
-
-    address: str
-    port: int
-    role: str
-    mounts: List[str]
-    units: List[str]
-    # How long Postfix may take to accept the connection.
-    accept_seconds: float
-    # How long each reply up to EHLO may take after that, and the test of each part.
-    reply_seconds: float
-    # Without this, Postfix only has to greet.
-    needs_mail: bool = True
-    # Whether the test goes on after RCPT, and visits the port although nothing suggests a fault there.
-    is_thorough: bool = True
-    # Whether the previous test has failed.
-    is_retry: bool = False
-    # Whether another test follows a failure, so that this one need not wait for a suspended Postfix to go on.
-    is_repeated: bool = False
-    # Further ports that must be open.
-    ports: List[int] = []
-    # Whether the dialogue up to RCPT does without a queue file, whose removal Postfix 3.10 would log.
-    is_quiet: bool = False
-    # The file in which the health check keeps the master.cf that Postfix has loaded.
-    master_copy: str = ""
->>>>>>>> main:provider/src/node/pulumi_pacemaker/intake/visit.py
 
 
 def is_local(address: str) -> bool:

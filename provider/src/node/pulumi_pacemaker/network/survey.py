@@ -1,4 +1,4 @@
-"""Tests the network of this node once, for monitoring. mail/intake/model/network.ts describes the request and the result."""
+"""Tests the network of this node once, for monitoring. intake/model/network.ts describes the request and the result."""
 
 import json
 import os

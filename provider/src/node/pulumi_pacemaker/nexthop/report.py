@@ -1,4 +1,4 @@
-"""Tries the next hops now, and prints a list of `HopTrial` of mail/intake/model/nextHops.ts as JSON, or null without the rights.
+"""Tries the next hops now, and prints a list of `HopTrial` of model/nextHops.ts as JSON, or null without the rights.
 
 The arguments are the floating addresses with commas, and the command that prints the folder of the configuration.
 """

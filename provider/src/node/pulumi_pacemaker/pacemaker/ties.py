@@ -36,7 +36,7 @@ def agent_of(cib: Element, primitive: Element) -> str:
 
 
 def network_ids(cib: Element, drain: str, network_agents: str) -> Set[str]:
-    """The resources that configure only the network, by the rule of `isNetworkOnly` in pacemaker/model/networkMembers.ts."""
+    """The resources that configure only the network, by the rule of `isNetworkOnly` in model/networkMembers.ts."""
     pairs = cib.findall(f".//primitive[@id='{drain}']/meta_attributes/nvpair[@name='network-members']")
     declared = {one for pair in pairs for one in pair.get("value", "").split()}
     agents = {one.attrib["id"]: agent_of(cib, one) for one in cib.findall("configuration/resources//primitive")}

@@ -88,7 +88,7 @@ def resolve(names: Sequence[str]) -> Dict[str, Set[str]]:
 
 
 def find_hosts(routing: Routing, own_names: List[str]) -> Dict[str, object]:
-    """Returns the `hosts` of Surroundings (mail/comparison/model/surroundings.ts). A node's own name has an address of its own."""
+    """Returns the `hosts` of Surroundings (model/surroundings.ts). A node's own name has an address of its own."""
     clients = {name: lookups_of(program, own) for name, program, own in routing.services if program in ("smtp", "lmtp")}
     native = {name for name, lookups in clients.items() if "native" in lookups}
     if not native:

@@ -51,7 +51,7 @@ def programs_of(settings: Settings, services: Dict[str, str], declared: Collecti
 def find_needs(
     settings: Settings, services: Dict[str, str], table_types: Collection[str], declared: Dict[str, str]
 ) -> Dict[str, object]:
-    """Returns the `needs` of a PostfixSetup (mail/comparison/model/sync.ts), each with the first setting that has it."""
+    """Returns the `needs` of a PostfixSetup (comparison/model/sync.ts), each with the first setting that has it."""
     needs: Dict[str, object] = {}
     found = [*packages_of(settings, table_types, declared), *programs_of(settings, services, declared)]
     for what, setting, is_met in found:

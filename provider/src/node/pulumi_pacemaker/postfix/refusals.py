@@ -1,4 +1,4 @@
-"""Tells a next hop's refusal of the node from that of a recipient or a message, by the rules of mail/configuration/model/refusals.ts."""
+"""Tells a next hop's refusal of the node from that of a recipient or a message, by the rules of model/refusals.ts."""
 
 import json
 import os

@@ -1,6 +1,6 @@
 """Ends the processes of the services that a reload removes, for a master that may not signal them.
 
-The master sends them SIGTERM, and serves nobody until all have ended. mail/configuration/model/removedServices.ts has the commands.
+The master sends them SIGTERM, and serves nobody until all have ended. model/removedServices.ts has the commands.
 """
 
 import contextlib

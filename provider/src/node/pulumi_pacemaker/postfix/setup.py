@@ -1,4 +1,4 @@
-"""Prints a node's PostfixSetup (mail/comparison/model/sync.ts) as JSON. Of a file it prints only digests and a certificate."""
+"""Prints a node's PostfixSetup (model/sync.ts) as JSON. Of a file it prints only digests and a certificate."""
 
 import contextlib
 import glob

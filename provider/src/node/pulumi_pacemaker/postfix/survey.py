@@ -1,4 +1,4 @@
-"""Reads a server's Postfix for "adopt --postfix", and prints the result as JSON. cli/adopt/postfix/server.ts has its types.
+"""Reads a server's Postfix for "adopt --postfix", and prints the result as JSON. adopt/postfix/server.ts has its types.
 
 settings FILE    the parameters, the services, and the servers that listen on this machine. Only Debian has FILE.
 files REQUEST    the files at the `paths` of a JSON object, with the content of those that are within its limits for

@@ -1,6 +1,6 @@
 """Adds settings to the end of main.cf for a time, where they override the others, and takes them out again.
 
-Each follows a comment that repeats it, so a line that somebody has changed stays. pacemaker/marks/temporarySettings.ts has the
+Each follows a comment that repeats it, so a line that somebody has changed stays. marks/temporarySettings.ts has the
 same pattern.
 """
 

@@ -1,4 +1,4 @@
-"""Holds a running Postfix while engine/files/node.py replaces several files. See docs/decisions/0031-a-hold-in-a-reload.md.
+"""Holds a running Postfix while files/node.py replaces several files. See docs/decisions/0031-a-hold-in-a-reload.md.
 
 The first line of the input has the `Replacements`. This program prints a line when the files may be replaced, and lets
 Postfix go on after the next line, or at the end of the input. If Postfix cannot be held, it prints the cause instead.

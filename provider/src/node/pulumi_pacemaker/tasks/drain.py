@@ -28,7 +28,7 @@ STOP_TIMEOUT_SECONDS = 50
 
 
 def settings() -> Any:
-    """The launcher exports `DrainSettings` of agent/files.ts, except while autoDrain is being turned off."""
+    """The launcher exports `DrainSettings` of agents/files.ts, except while autoDrain is being turned off."""
     return json.loads(os.environ.get("DRAIN_SETTINGS") or "null")
 
 

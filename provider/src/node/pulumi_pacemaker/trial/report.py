@@ -1,4 +1,4 @@
-"""Asks a copy of the node's Postfix about its policy, and prints a `PolicyReport` of mail/configuration/model/policy.ts as JSON.
+"""Asks a copy of the node's Postfix about its policy, and prints a `PolicyReport` of model/policy.ts as JSON.
 
 The arguments are "relaying" or "expectations", the id of the service, and the command that prints the folder.
 """
