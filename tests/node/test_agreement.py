@@ -1,4 +1,4 @@
-"""The agents' answers to the questions in tests/node/agreement/cases.json. The test beside that file asks the TypeScript."""
+"""The agents' answers to the questions in agreement/cases.json. The test beside that file asks the TypeScript."""
 
 import json
 import re
