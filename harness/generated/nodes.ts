@@ -1,5 +1,5 @@
 /** The nodes of a generated cluster. They answer from memory, and refuse every command that they do not know. */
-import type { JobResults } from "../../provider/src/inspect/lint/collect/probe";
+import type { JobResults } from "../../provider/src/inspect/lint/collect/jobs";
 import type { OpenHost } from "../../provider/src/pacemaker/nodes/nodeSet";
 import type { GeneratedCluster } from "./cluster";
 import { postfixSetup } from "./postfixSetup";

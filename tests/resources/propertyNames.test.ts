@@ -6,6 +6,7 @@ import { describe, test } from "node:test";
 import { adoptCib } from "../../provider/src/cli/adopt";
 import { explainNotStarted } from "../../provider/src/inspect/diagnosis/explain";
 import { lintRules } from "../../provider/src/inspect/lint";
+import { mailLint } from "../../provider/src/mail/lint";
 import { parseCib } from "../../provider/src/pacemaker/model/cib";
 import { parsePlacement } from "../../provider/src/pacemaker/model/placement";
 import { parseStatus } from "../../provider/src/pacemaker/model/status";
@@ -47,7 +48,7 @@ test("if both names of a property are set, the new name takes precedence from Pa
 
 describe("lint", () => {
   const remarks = (rule: string, values: Values, resources: string) =>
-    lintRules[rule]!({
+    lintRules(mailLint)[rule]!({
       ...evidence({ resources }),
       placement: { ...evidence({ resources }).placement, properties: values },
     });

@@ -8,6 +8,7 @@ import { printProgram } from "../../provider/src/cli/adopt/program";
 import { printable } from "../../provider/src/common/toolOutput";
 import { secretsOf } from "../../provider/src/engine/lifecycle/inputSecrets";
 import { runLintRules } from "../../provider/src/inspect/lint";
+import { mailLint } from "../../provider/src/mail/lint";
 import { parseCib } from "../../provider/src/pacemaker/model/cib";
 import type { PostfixSetup } from "../../provider/src/mail/comparison/model/sync";
 import { postfixChecks } from "../../provider/src/mail/configuration/checks";
@@ -158,7 +159,7 @@ const consumers: Readonly<Record<string, (settings: Settings) => Promise<string>
       postfix: new Map([["-", { ...postfix({}).get("-")!, setup: setupOf(own) }]]),
     });
     return JSON.stringify(
-      runLintRules(evidence({ nodes: { "node-01": nodeWith({}), "node-02": nodeWith(settings) } })),
+      runLintRules(mailLint, evidence({ nodes: { "node-01": nodeWith({}), "node-02": nodeWith(settings) } })),
     );
   },
   async "the preview"(settings) {

@@ -5,6 +5,7 @@ import type { Connection } from "../common/connection";
 import { parsePromisedOutage } from "../inspect/lint/evidence";
 import type { DeclaredDifferences } from "../mail/comparison/model/sync";
 import { runLintRules, runRecommendationRules, lintRules, type Finding } from "../inspect/lint";
+import { mailLint } from "../mail/lint";
 import { defineCommand, type Output, type Cli } from "./command";
 import { connectionOptions, stackOfConnection, withConnection, type ConnectionValues } from "./connection";
 import { readDeclaredDifferences } from "./perNode";
@@ -56,9 +57,13 @@ async function lint(
   { out, err }: Output,
 ): Promise<number> {
   const session = cli.deployment.session(connection);
-  const { evidence, unseen: uncheckedNodes } = await collectLintEvidence(session);
+  const { evidence, unseen: uncheckedNodes } = await collectLintEvidence(session, mailLint);
   const deviceTrials = await tryFencingDevices(session, evidence, !ignored.includes("power-status"));
-  const findings = runLintRules({ ...evidence, ...declared, deviceTrials, secrets: session.secrets }, ignored);
+  const findings = runLintRules(
+    mailLint,
+    { ...evidence, ...declared, deviceTrials, secrets: session.secrets },
+    ignored,
+  );
   const recommendations = runRecommendationRules(evidence, ignored);
   if (json) out(`${JSON.stringify({ findings, recommendations, ignored }, undefined, 2)}\n`);
   else out(formatLintFindings(findings, recommendations));
@@ -115,11 +120,10 @@ function parseOutageMs(source: string, text: string): number {
 }
 
 function assertKnownRules(source: string, names: readonly string[]): void {
-  const unknown = names.find((name) => !Object.hasOwn(lintRules, name));
+  const known = Object.keys(lintRules(mailLint));
+  const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined)
-    throw new UsageError(
-      `${source} ${unknown}: there is no such lint rule. The rules are ${Object.keys(lintRules).join(", ")}`,
-    );
+    throw new UsageError(`${source} ${unknown}: there is no such lint rule. The rules are ${known.join(", ")}`);
 }
 
 /** Formats lint findings and recommendations for the terminal. */

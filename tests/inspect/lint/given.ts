@@ -1,11 +1,6 @@
 /** Clusters on paper, for the rules: each is healthy but for what a case says. */
-import {
-  createLintEvidence,
-  type LintEvidence,
-  type NodeSnapshot,
-  type PostfixSnapshot,
-  type UnitSnapshot,
-} from "../../../provider/src/inspect/lint/evidence";
+import { createLintEvidence, type LintEvidence, type UnitSnapshot } from "../../../provider/src/inspect/lint/evidence";
+import type { MailEvidence, MailNodeSnapshot, PostfixSnapshot } from "../../../provider/src/mail/lint/evidence";
 import type { ClusterStatus } from "../../../provider/src/pacemaker/model/status";
 import { parseUnit } from "../../../provider/src/pacemaker/model/unit";
 import { postfixSetup } from "../../../harness/generated/postfixSetup";
@@ -24,13 +19,13 @@ export interface Given {
   readonly failures?: Readonly<Record<string, Record<string, string>>>;
   /** By resource: where it is active. */
   readonly active?: Readonly<Record<string, readonly string[]>>;
-  readonly nodes?: Readonly<Record<string, Partial<NodeSnapshot>>>;
+  readonly nodes?: Readonly<Record<string, Partial<MailNodeSnapshot>>>;
   readonly quorumFlags?: readonly string[];
   readonly nodesWithoutDeviceVote?: readonly string[];
   readonly view?: LintEvidence["view"];
   readonly longestOutage?: number;
   readonly deviceTrials?: LintEvidence["deviceTrials"];
-  readonly relaying?: LintEvidence["relaying"];
+  readonly relaying?: MailEvidence["relaying"];
   /** How many nodes. Default: 3. */
   readonly count?: number;
 }
@@ -127,7 +122,7 @@ export function cibText(given: Given): string {
 
 export function evidence(given: Given): LintEvidence {
   const { active = {}, nodes = {}, quorumFlags, nodesWithoutDeviceVote } = given;
-  return createLintEvidence(cibText(given), statusOf(active), {
+  const collected: Partial<MailEvidence> = {
     now: Date.parse("2026-06-01T00:00:00Z"),
     nodes: new Map(Object.entries(nodes).map(([name, look]) => [name, { ...silent, ...look }])),
     ...(nodesWithoutDeviceVote && { nodesWithoutDeviceVote }),
@@ -136,10 +131,11 @@ export function evidence(given: Given): LintEvidence {
     deviceTrials: given.deviceTrials ?? [],
     relaying: given.relaying ?? [],
     longestOutage: given.longestOutage,
-  });
+  };
+  return createLintEvidence(cibText(given), statusOf(active), collected);
 }
 
-const silent: NodeSnapshot = {
+const silent: MailNodeSnapshot = {
   units: [],
   addresses: [],
   routed: new Set(),

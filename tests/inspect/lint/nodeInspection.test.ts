@@ -4,25 +4,26 @@ import {
   parseNodeSnapshot,
   parseSystemdTimeSpan,
   findInspectionTargets,
-  type JobResults,
 } from "../../../provider/src/inspect/lint/collect/probe";
+import type { JobResults } from "../../../provider/src/inspect/lint/collect/jobs";
+import { mailLint } from "../../../provider/src/mail/lint";
+import type { NodeClient } from "../../../provider/src/pacemaker/nodes/nodeSet";
 import { fixture, unitFixture } from "../../pacemaker/model/fixtures";
 import { address, device, evidence, primitive } from "./given";
 
 const commandResult = (stdout: string, code = 0, stderr = "") => ({ code, stdout, stderr });
 
-const subjects = findInspectionTargets(
-  evidence({
-    resources:
-      device() +
-      address("ip", "192.0.2.25") +
-      address("ip6", "2001:db8::25") +
-      primitive("mail", "systemd:postfix@mx") +
-      primitive("other", "ocf:heartbeat:postfix") +
-      primitive("db", "ocf:heartbeat:mysql"),
-    active: { ip: ["node-01"], ip6: [] },
-  }),
-);
+const cluster = evidence({
+  resources:
+    device() +
+    address("ip", "192.0.2.25") +
+    address("ip6", "2001:db8::25") +
+    primitive("mail", "systemd:postfix@mx") +
+    primitive("other", "ocf:heartbeat:postfix") +
+    primitive("db", "ocf:heartbeat:mysql"),
+  active: { ip: ["node-01"], ip6: [] },
+});
+const subjects = findInspectionTargets(cluster);
 
 const look = (answers: JobResults) => parseNodeSnapshot(subjects, answers);
 
@@ -38,8 +39,9 @@ describe("lint's inspection of the nodes", () => {
         ),
         ["stonith:fence_lab", "/usr/sbin/fence_lab"],
       ]),
-      postfix: ["mx"],
     });
+    const { jobs } = mailLint.probe({ connection: {} } as NodeClient, cluster, "node-01");
+    assert.deepEqual(Object.keys(jobs), ["listeners", "folder mx", "setup mx", "settings mx"]);
   });
 
   test("records no facts for a missing or failed query", () => {
@@ -49,7 +51,6 @@ describe("lint's inspection of the nodes", () => {
       routed: new Set(),
       answering: new Set(),
       versions: new Map(),
-      postfix: new Map(),
     });
     const refused = commandResult("", 1, "Failed to connect to bus");
     assert.deepEqual(look({ "unit postfix.service": refused, agents: refused }).versions, new Map());

@@ -3,21 +3,21 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { describe } from "node:test";
 import { runLintRules, runRecommendationRules, lintRules } from "../../../provider/src/inspect/lint";
+import { mailLint } from "../../../provider/src/mail/lint";
 import { cases, checkedStack, uncheckedStack } from "./cases";
 import { gatedStack } from "./gateCases";
 import { evidence, primitive, type Given } from "./given";
 
-const only = (name: string, given: Given) =>
-  [runLintRules, runRecommendationRules].flatMap((find) =>
-    find(
-      evidence(given),
-      Object.keys(lintRules).filter((one) => one !== name),
-    ),
-  );
+const ruleNames = Object.keys(lintRules(mailLint));
+
+function only(name: string, given: Given) {
+  const others = ruleNames.filter((one) => one !== name);
+  return [...runLintRules(mailLint, evidence(given), others), ...runRecommendationRules(evidence(given), others)];
+}
 
 describe("lint rules", () => {
   test("the test cases cover exactly the existing rules", () => {
-    assert.deepEqual(Object.keys(cases).sort(), Object.keys(lintRules).sort());
+    assert.deepEqual(Object.keys(cases).sort(), ruleNames.toSorted());
   });
 
   for (const [name, { has, hasNot }] of Object.entries(cases)) {
@@ -40,12 +40,12 @@ describe("lint rules", () => {
   }
 
   test("a healthy cluster has no findings", () => {
-    assert.deepEqual(runLintRules(evidence({})), []);
+    assert.deepEqual(runLintRules(mailLint, evidence({})), []);
   });
 
   test("a stack causes no findings, with or without a health check", () => {
-    assert.deepEqual(runLintRules(evidence(uncheckedStack())), []);
-    assert.deepEqual(runLintRules(evidence({ ...checkedStack(), longestOutage: 30_000 })), []);
+    assert.deepEqual(runLintRules(mailLint, evidence(uncheckedStack())), []);
+    assert.deepEqual(runLintRules(mailLint, evidence({ ...checkedStack(), longestOutage: 30_000 })), []);
   });
 
   test("a stack with a gate causes no findings, whatever corosync's flags and the gate's agent are", () => {
@@ -54,12 +54,12 @@ describe("lint rules", () => {
       ...[[], ["2Node"], ["2Node", "WaitForAll"]].map((quorumFlags) => ({ count: 2, quorumFlags })),
     ];
     for (const stack of [gatedStack(), gatedStack({ agent: "ocf:pacemaker:Dummy" })])
-      for (const given of votes) assert.deepEqual(runLintRules(evidence({ ...stack, ...given })), []);
+      for (const given of votes) assert.deepEqual(runLintRules(mailLint, evidence({ ...stack, ...given })), []);
   });
 
   test("the marks of a deleted gate do not excuse the lack of quorum and fencing", () => {
     assert.deepEqual(
-      runLintRules(evidence({ ...gatedStack(), resources: "", constraints: "" })).map(({ name }) => name),
+      runLintRules(mailLint, evidence({ ...gatedStack(), resources: "", constraints: "" })).map(({ name }) => name),
       ["no-fencing", "quorum-ignored", "unsafe-gate"],
     );
   });
@@ -75,7 +75,7 @@ describe("docs/reference/cli.md", () => {
 
   test("has exactly one section per rule, in the same order as the code", () => {
     const parts = [...page.matchAll(/^### (.+)$/gm)].map(([, name]) => name);
-    assert.deepEqual(parts, Object.keys(lintRules));
+    assert.deepEqual(parts, ruleNames);
   });
 
   test("gives a description and a fix for each rule", () => {

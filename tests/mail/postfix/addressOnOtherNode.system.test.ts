@@ -8,7 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { describe } from "node:test";
 import { readFailoverLogScript } from "../../../provider/src/cli/drill/fault";
-import { buildInspectionScript } from "../../../provider/src/inspect/lint/collect/probe";
+import { buildJobsScript } from "../../../provider/src/inspect/lint/collect/jobs";
+import { postfixJobs } from "../../../provider/src/mail/lint/evidence";
 import { readPostfixSettings } from "../../../provider/src/mail/service/instance";
 import { ownWords } from "../../../provider/src/pacemaker/model/files";
 import { postfixCheckScript } from "../../../provider/src/mail/configuration/model/check";
@@ -101,8 +102,7 @@ describe("when inet_interfaces names an address that is on another node", () => 
   });
 
   test("lint's inspection script reads the Postfix folder, setup and settings", () => {
-    const asked = { units: [], addresses: [], stoppedAddresses: [], postfix: ["-"] };
-    const { stdout } = run(python, buildInspectionScript({ ...asked, agents: new Map() }));
+    const { stdout } = run(python, buildJobsScript(postfixJobs(["-"])));
     const answers = JSON.parse(stdout);
     for (const name of ["folder -", "setup -", "settings -"]) assert.equal(answers[name].code, 0, answers[name].stderr);
   });

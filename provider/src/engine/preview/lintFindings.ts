@@ -13,11 +13,11 @@ import { PreviewState } from "./previewState";
 
 /** Reads the stack's `pacemaker:ignore` and `pacemaker:longestOutage`, and warns once about each invalid value. */
 export function readLintSettings(
-  { program, reporter }: ClusterSession,
+  { program, reporter, deployment }: ClusterSession,
   { ignoredFindings = [], longestOutage }: ManifestExcerpt,
 ): void {
   for (const name of ignoredFindings)
-    if (!Object.hasOwn(lintRules, name))
+    if (!Object.hasOwn(lintRules(deployment.service.lint), name))
       reporter.warnOnce(
         "pacemaker:ignore",
         `there is no lint rule "${name}". "npx pulumi-pacemaker lint" shows the rule name of each finding.`,
@@ -77,6 +77,7 @@ async function lintCluster(session: ClusterSession): Promise<readonly Finding[]>
   if (!observation) return [];
   const longestOutage = session.program.promisedOutageMs();
   return runLintRules(
+    session.deployment.service.lint,
     createLintEvidence(observation.cib.text, observation.status, { longestOutage }),
     session.program.ignoredLintRules(),
   );

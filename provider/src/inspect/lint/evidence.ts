@@ -14,12 +14,7 @@ import { configurationOf, parseSettingSet } from "../../pacemaker/model/settings
 import type { ClusterStatus } from "../../pacemaker/model/status";
 import type { Unit } from "../../pacemaker/model/unit";
 import { child, children } from "../../pacemaker/model/xml";
-import type { PostfixSettings } from "../../mail/model/listening";
 import type { OutputSource } from "../../common/toolOutput";
-import type { PerNodeValues, PostfixSetup } from "../../mail/comparison/model/sync";
-import type { StackPolicy } from "../../mail/configuration/policy";
-import type { Listener } from "../../mail/lint/listeners";
-import type { ServerUse } from "../../mail/lint/uses";
 import type { DeviceTrial } from "../fencing/trial";
 
 /** The input of the lint rules: a snapshot of the cluster, and the data collected from its nodes. */
@@ -39,14 +34,8 @@ export interface LintEvidence {
   readonly view?: JointView;
   /** What the agents of the enabled fencing devices have answered. Only the command `lint` asks them. */
   readonly deviceTrials?: readonly DeviceTrial[];
-  /** For whom each Postfix relays although it must not. Only the command `lint` asks that. */
-  readonly relaying?: readonly StackPolicy[];
   /** The longest outage that has been promised to the users of the services, in milliseconds. */
   readonly longestOutage?: number | undefined;
-  /** The values that the stack declares with `perNode`, by the configuration directory of the Postfix instance. */
-  readonly perNode?: ReadonlyMap<string, PerNodeValues>;
-  /** The ids of the services for which the stack declares `verifySync: false`. */
-  readonly acceptingServices?: readonly string[];
   /** The secrets to mask in what the nodes have answered. */
   readonly secrets?: OutputSource["secrets"];
 }
@@ -81,18 +70,6 @@ export interface NodeSnapshot {
   readonly versions: ReadonlyMap<string, string | undefined>;
   /** The daemons and units of the cluster that needrestart may restart. Undefined if there are none. */
   readonly restartableUnits?: readonly string[];
-  /** The Postfix configuration on the node, by instance name. */
-  readonly postfix: ReadonlyMap<string, PostfixSnapshot>;
-}
-
-/** The configuration of one Postfix instance on one node. */
-export interface PostfixSnapshot {
-  readonly folder: string;
-  readonly settings: PostfixSettings;
-  readonly setup: PostfixSetup;
-  /** The sockets of the node's services, to which Postfix may connect. */
-  readonly listeners?: readonly Listener[];
-  readonly uses?: readonly ServerUse[];
 }
 
 /** A problem that a lint rule reports. The property names are part of the JSON output of `lint`. */
@@ -110,6 +87,9 @@ export interface LintProblem {
 }
 
 export type LintRule = (evidence: LintEvidence) => readonly LintProblem[];
+
+/** Rules by their names, in the order of the output. */
+export type LintRules = Readonly<Record<string, LintRule>>;
 
 /**
  * Creates the input of the lint rules from a CIB and the cluster status.
@@ -142,6 +122,21 @@ export function servicePrimitives({ cib }: LintEvidence): Primitive[] {
   return [...cib.primitives.values()].filter(
     (primitive) => !isFencingDevice(primitive) && primitive.parent?.kind !== "bundle",
   );
+}
+
+/**
+ * Groups the nodes by value: returns each value that `valuesOf` yields for any node, with the sorted names of those
+ * nodes.
+ */
+export function groupNodesByValue<Snapshot>(
+  { nodes }: { readonly nodes: ReadonlyMap<string, Snapshot> },
+  valuesOf: (snapshot: Snapshot) => readonly string[],
+): [value: string, nodes: string[]][] {
+  const nodesByValue = new Map<string, string[]>();
+  for (const [node, snapshot] of nodes)
+    for (const value of new Set(valuesOf(snapshot)))
+      nodesByValue.set(value, [...(nodesByValue.get(value) ?? []), node].sort());
+  return [...nodesByValue];
 }
 
 /**

@@ -3,49 +3,45 @@
  * docs/reference/cli.md has a section for each rule.
  */
 import { isUndecided } from "../diagnosis/safeAdvice";
-import { afterPostfixRules } from "../../mail/lint/afterPostfix";
 import { clusterRules } from "./rules/cluster";
 import { constraintRules } from "./rules/constraints";
 import { disagreementRules } from "./rules/disagreements";
 import { earlyTakeoverRules } from "./rules/earlyTakeover";
-import type { LintEvidence, LintProblem, LintRule } from "./evidence";
+import type { LintEvidence, LintProblem, LintRules } from "./evidence";
 import { needrestartRules } from "./rules/needrestart";
-import { nodeRules } from "./rules/nodes";
-import { openRelayRules } from "../../mail/lint/openRelay";
+import { findVersionDifferences, nodeRules } from "./rules/nodes";
 import { resourceRules } from "./rules/resources";
-import { spoolRules } from "../../mail/lint/spool";
 import { unitStarterRules } from "./rules/unitStarters";
 import { unlimitedStopRules } from "./rules/unlimitedStop";
 import { watchdogFallbackRules } from "./rules/watchdogFallback";
 import { fencingDeviceRules } from "./rules/fencingDevices";
 import { gateRules } from "./rules/gate";
+import type { ServiceLint } from "./service";
 
-type Rules = Readonly<Record<string, LintRule>>;
-
-const findingRules: Rules = {
+const findingRules = (service: ServiceLint): LintRules => ({
   ...disagreementRules,
   ...clusterRules,
   ...fencingDeviceRules,
   ...resourceRules,
   ...constraintRules,
   ...nodeRules,
+  ...service.addressRules,
+  "nodes-differ": (evidence) => [...findVersionDifferences(evidence), ...service.findDifferences(evidence)],
   ...unitStarterRules,
   ...needrestartRules,
-  ...afterPostfixRules,
-  ...openRelayRules,
-  ...spoolRules,
+  ...service.otherRules,
   ...earlyTakeoverRules,
   ...gateRules,
   ...watchdogFallbackRules,
-};
+});
 
 /**
  * Rules that recommend an optional feature or setting. They do not affect the exit code, so adding one does not make a
  * cluster fail lint.
  */
-const recommendationRules: Rules = unlimitedStopRules;
+const recommendationRules: LintRules = unlimitedStopRules;
 
-export const lintRules: Rules = { ...findingRules, ...recommendationRules };
+export const lintRules = (service: ServiceLint): LintRules => ({ ...findingRules(service), ...recommendationRules });
 
 /** A problem that a lint rule found, together with the name of the rule. */
 export interface Finding extends LintProblem {
@@ -57,8 +53,8 @@ export interface Finding extends LintProblem {
  *
  * @param ignored the names of the rules to skip
  */
-export function runLintRules(evidence: LintEvidence, ignored: readonly string[] = []): Finding[] {
-  return applyRules(findingRules, evidence, ignored);
+export function runLintRules(service: ServiceLint, evidence: LintEvidence, ignored: readonly string[] = []): Finding[] {
+  return applyRules(findingRules(service), evidence, ignored);
 }
 
 /**
@@ -70,7 +66,7 @@ export function runRecommendationRules(evidence: LintEvidence, ignored: readonly
   return applyRules(recommendationRules, evidence, ignored);
 }
 
-function applyRules(selectedRules: Rules, evidence: LintEvidence, ignored: readonly string[]): Finding[] {
+function applyRules(selectedRules: LintRules, evidence: LintEvidence, ignored: readonly string[]): Finding[] {
   const findings = Object.entries(selectedRules).flatMap(([name, rule]) =>
     ignored.includes(name) ? [] : rule(evidence).map((problem) => ({ name, ...problem })),
   );

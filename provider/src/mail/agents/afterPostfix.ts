@@ -4,8 +4,7 @@
  */
 import { sessionIfKnown } from "../../engine/lifecycle/context";
 import { holdsUnknown } from "../../engine/lifecycle/schema";
-import { inspectPostfix, findServerUses } from "../../inspect/lint/collect/collect";
-import type { PostfixSnapshot } from "../../inspect/lint/evidence";
+import { inspectPostfix, findServerUses, type PostfixSnapshot } from "../lint/evidence";
 import { afterPostfixRule, findFollowedPostfixes, findLateServers } from "../lint/afterPostfix";
 import type { GroupMember } from "../lint/owners";
 import { mainParametersForNode, type DeclaredPostfix } from "../configuration/model/desiredFiles";

@@ -4,31 +4,30 @@ import { listUnitManagers } from "../../pacemaker/model/managers";
 import { shortUnitName } from "../../pacemaker/model/unit";
 import { postfixInstanceOfUnit } from "../model/instance";
 import type { ServerRole } from "../model/serverUnits";
-import type { LintProblem, LintRule } from "../../inspect/lint/evidence";
+import type { LintProblem } from "../../inspect/lint/evidence";
+import type { MailEvidence } from "./evidence";
 import type { Listener } from "./listeners";
 import { findServingMembers, type GroupMember } from "./owners";
 import type { ServerUse } from "./uses";
 
 export const afterPostfixRule = "after-postfix";
 
-export const afterPostfixRules = {
-  [afterPostfixRule]: ({ cib, status, nodes }) => {
-    const unitsById = new Map(listUnitManagers(cib, "").map(({ id, units }) => [id, units[0]]));
-    return [...cib.groups.values()].flatMap((group) => {
-      const members = group.members.map((id) => ({
-        id,
-        unit: unitsById.get(id),
-        ip: managedIpAddress(cib.primitives.get(id)!),
-      }));
-      return findFollowedPostfixes(members).flatMap(({ id, instance }) => {
-        // Prefer the active node, because the members listen only there.
-        const names = [...(status.resources.get(id)?.nodes ?? []), ...[...nodes.keys()].sort()];
-        const [snapshot] = names.flatMap((name) => nodes.get(name)?.postfix.get(instance) ?? []);
-        return snapshot ? findLateServers(members, id, snapshot.uses ?? [], snapshot.listeners) : [];
-      });
+export function findMembersAfterPostfix({ cib, status, nodes }: MailEvidence): LintProblem[] {
+  const unitsById = new Map(listUnitManagers(cib, "").map(({ id, units }) => [id, units[0]]));
+  return [...cib.groups.values()].flatMap((group) => {
+    const members = group.members.map((id) => ({
+      id,
+      unit: unitsById.get(id),
+      ip: managedIpAddress(cib.primitives.get(id)!),
+    }));
+    return findFollowedPostfixes(members).flatMap(({ id, instance }) => {
+      // Prefer the active node, because the members listen only there.
+      const names = [...(status.resources.get(id)?.nodes ?? []), ...[...nodes.keys()].sort()];
+      const [snapshot] = names.flatMap((name) => nodes.get(name)?.postfix?.get(instance) ?? []);
+      return snapshot ? findLateServers(members, id, snapshot.uses ?? [], snapshot.listeners) : [];
     });
-  },
-} satisfies Record<string, LintRule>;
+  });
+}
 
 /** Returns the members that run Postfix, and after which another service starts. */
 export function findFollowedPostfixes(members: readonly GroupMember[]): { id: string; instance: string }[] {

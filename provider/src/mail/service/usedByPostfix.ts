@@ -2,7 +2,7 @@
 import { nodesRunningService } from "../../engine/waits/hotStandby";
 import type { Observation } from "../../pacemaker/cib/observation";
 import { PacemakerError } from "../../common/errors";
-import { inspectPostfix, findServerUses } from "../../inspect/lint/collect/collect";
+import { inspectPostfix, findServerUses } from "../lint/evidence";
 import { findUsesServedBy } from "../lint/owners";
 import type { ServerUse } from "../lint/uses";
 import { findQueuedFilters } from "../queues/queuedFilters";

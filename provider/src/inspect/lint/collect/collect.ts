@@ -3,38 +3,21 @@ import type { ClusterNode } from "../../../pacemaker/nodes/clusterNode";
 import { readJointView } from "../../../pacemaker/nodes/hostReports";
 import { readVotes } from "../../../pacemaker/nodes/votes";
 import { PacemakerError } from "../../../common/errors";
-import {
-  createLintEvidence,
-  votingNodeNames,
-  type LintEvidence,
-  type NodeSnapshot,
-  type PostfixSnapshot,
-} from "../evidence";
+import { createLintEvidence, votingNodeNames, type LintEvidence, type NodeSnapshot } from "../evidence";
 import type { ClusterStatus } from "../../../pacemaker/model/status";
 import { isGated, type JointView } from "../../../pacemaker/model/jointView";
 import { parseQuorumFlags } from "../../../pacemaker/model/votes";
-import { pythonCommand } from "../../../common/python";
 import {
   asPacemakerError,
-  findNodeByName,
   parseToolOutput,
   readPartitionStatus,
   readStatus,
   type NodeClient,
 } from "../../../pacemaker/nodes/nodeSet";
 import { observe, type ClusterReader } from "../../../pacemaker/cib/cibReader";
-import {
-  parseNodeSnapshot,
-  buildInspectionScript,
-  findInspectionTargets,
-  type JobResults,
-  type InspectionTargets,
-} from "./probe";
-import { quoteOutput } from "../../../common/toolOutput";
-import { serverUsesProgram, type PostfixTexts, type ServerUse } from "../../../mail/lint/uses";
-import type { PostfixSetup } from "../../../mail/comparison/model/sync";
-import { readPostfixSetups } from "../../../mail/comparison/configDifferences";
-import { askPolicy } from "../../../mail/configuration/policy";
+import { parseNodeSnapshot, inspectionJobs, findInspectionTargets, type InspectionTargets } from "./probe";
+import { runJobs } from "./jobs";
+import type { ServiceLint, ServiceProbe } from "../service";
 import { describeDevices } from "../../fencing/agents";
 import { tryDevice, type DeviceTrial } from "../../fencing/trial";
 import { enabledFencingDevices } from "../../../pacemaker/model/fencing";
@@ -46,9 +29,6 @@ export interface UninspectedNode {
   readonly error: PacemakerError;
 }
 
-/** The timeout of the inspection script on one node. */
-const inspectionTimeoutSeconds = 45;
-
 /**
  * Asks all hosts for their view, reads the CIB and the status from the side that counts, and then runs the inspection
  * script on each online node. Nodes that are offline or cannot be inspected are returned in `unseen`.
@@ -57,6 +37,7 @@ const inspectionTimeoutSeconds = 45;
  */
 export async function collectLintEvidence(
   session: ClusterReader,
+  service: ServiceLint,
 ): Promise<{ evidence: LintEvidence; unseen: readonly UninspectedNode[] }> {
   const { view, clusterNode: source } = await readJointView(session);
   const isOwnSide = isGated(view.source.status) && !view.source.status.quorate;
@@ -70,41 +51,24 @@ export async function collectLintEvidence(
   const targets = findInspectionTargets(clusterEvidence);
   const nodes = new Map<string, NodeSnapshot>();
   const unseen: UninspectedNode[] = [];
-  const asking = askPolicy(session, clusterEvidence, "relaying");
+  const asking = service.collect(session, clusterEvidence);
   await Promise.all(
     votingNodeNames(clusterEvidence).map(async (node) => {
       try {
         const nodeStatus = status.nodes.find(({ name }) => name === node);
         if (!nodeStatus?.online) throw new PacemakerError("connect", `${node} is offline.`);
-        const snapshot = await inspectNode(session, node, targets);
-        const postfix = new Map<string, PostfixSnapshot>();
-        for (const [instance, one] of snapshot.postfix) {
-          const setup = (await readSetupWithSudo(session, node, instance)) ?? one.setup;
-          postfix.set(instance, { ...one, setup, uses: await findServerUses(session, node, setup) });
-        }
-        nodes.set(node, { ...snapshot, postfix });
+        nodes.set(node, await inspectNode(session, node, targets, service.probe(session, clusterEvidence, node)));
       } catch (error) {
         unseen.push({ node, error: asPacemakerError(error) });
       }
     }),
   );
-  const relaying = await asking;
+  const ofService = await asking;
   const statusAfter = await (isOwnSide ? readPartitionStatus : readStatus)(clusterNode);
   return {
-    evidence: { ...clusterEvidence, nodes, relaying, status: withoutChangedResources(status, statusAfter) },
+    evidence: { ...clusterEvidence, ...ofService, nodes, status: withoutChangedResources(status, statusAfter) },
     unseen,
   };
-}
-
-/** The inspection script runs without sudo, so for a login other than root it leaves out files such as passwords. */
-async function readSetupWithSudo(
-  session: NodeClient,
-  node: string,
-  instance: string,
-): Promise<PostfixSetup | undefined> {
-  const { user = "root", sudo } = session.connection;
-  if (user === "root" || sudo === false) return undefined;
-  return (await readPostfixSetups(session, [node], instance)).setups.get(node);
 }
 
 /** Tries one device after the other, because several may share a power switch that allows one login at a time. */
@@ -142,55 +106,21 @@ async function readQuorum(
   return quorumFlags ? { quorumFlags, nodesWithoutDeviceVote } : {};
 }
 
-/** Inspects only one Postfix instance on a node. Returns undefined if its configuration cannot be read. */
-export async function inspectPostfix(
+/** Runs the lint's and the service's commands on a node, in one remote command. */
+async function inspectNode(
   session: NodeClient,
   node: string,
-  instance: string,
-): Promise<PostfixSnapshot | undefined> {
-  const targets: InspectionTargets = {
-    units: [],
-    addresses: [],
-    stoppedAddresses: [],
-    agents: new Map(),
-    postfix: [instance],
-  };
-  return (await inspectNode(session, node, targets)).postfix.get(instance);
-}
-
-/** Runs the inspection script on a node, and returns the state of its systemd units, addresses and files. */
-function inspectNode(session: NodeClient, node: string, targets: InspectionTargets): Promise<NodeSnapshot> {
-  const script = buildInspectionScript(targets, session.connection, node);
-  return runScript(session, node, script, (text) => parseNodeSnapshot(targets, JSON.parse(text) as JobResults));
-}
-
-/** Returns the servers that the settings name, except those that Postfix spawns itself. The node only runs the search. */
-export function findServerUses(session: NodeClient, node: string, settings: PostfixTexts): Promise<ServerUse[]> {
-  return runScript(session, node, serverUsesProgram(settings), (text) => JSON.parse(text) as ServerUse[]);
-}
-
-async function runScript<Result>(
-  session: NodeClient,
-  node: string,
-  stdin: string,
-  parse: (text: string) => Result,
-): Promise<Result> {
-  const clusterNode = await findNodeByName(session, node);
-  if (!clusterNode)
-    throw new PacemakerError(
-      "connect",
-      `${node} cannot be reached through any host in connection.hosts. Add its address, or check that it accepts SSH connections.`,
-    );
-  const { code, stdout, stderr } = await clusterNode.host.exec(pythonCommand("-"), {
-    reads: true,
-    stdin,
-    timeoutSeconds: inspectionTimeoutSeconds,
-  });
-  if (code !== 0)
-    throw new PacemakerError(
-      "cluster",
-      `${node} could not be queried for its units, addresses and files, exit code ${code}:\n${quoteOutput(clusterNode.host, stderr)}`,
-      clusterNode.host.address,
-    );
-  return parseToolOutput(clusterNode, "the inspection script", stdout, parse);
+  targets: InspectionTargets,
+  probe: ServiceProbe,
+): Promise<NodeSnapshot> {
+  const { snapshot, reading } = await runJobs(
+    session,
+    node,
+    { ...inspectionJobs(targets), ...probe.jobs },
+    (results) => ({
+      snapshot: parseNodeSnapshot(targets, results),
+      reading: probe.read(results),
+    }),
+  );
+  return { ...snapshot, ...(await reading) };
 }

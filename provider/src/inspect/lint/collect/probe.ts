@@ -1,7 +1,4 @@
-/**
- * Builds the script that collects a node's data for `pulumi-pacemaker lint` in a single remote command, and parses its
- * output.
- */
+/** Lists the commands that collect a node's data for `pulumi-pacemaker lint`, and parses their output. */
 import { createHash } from "node:crypto";
 import { isIPv6 } from "node:net";
 import { servicePrimitives, type LintEvidence, type NodeSnapshot, type UnitSnapshot } from "../evidence";
@@ -10,29 +7,11 @@ import { isFencingDevice } from "../../../pacemaker/model/cib";
 import { listUnitManagers } from "../../../pacemaker/model/managers";
 import { parseAddresses, showAddressesCommand } from "../../../pacemaker/model/network";
 import { parseUnit, startProperties, unitProperties } from "../../../pacemaker/model/unit";
-import { greetingParameters, parsePostconfOutput } from "../../../mail/model/listening";
-import { findConfigFolderCommand, postfixInstanceOfUnit, emptyMynetworksOption } from "../../../mail/model/instance";
-import { postfixSetupScript, type PostfixSetup } from "../../../mail/comparison/model/sync";
-import { pythonCommand } from "../../../common/python";
-import { readNodeScript } from "../../../common/nodeScripts";
-import { scaleLimit, type TimeoutScale } from "../../../common/timeoutFactor";
+import { jobsFor, outputOf, type JobResults, type Jobs } from "./jobs";
 import { listRestartableCommand } from "../rules/needrestart";
-import { parseListeners, showListenersCommand } from "../../../mail/lint/listeners";
 import type { ExecResult } from "../../../ssh/exec";
 
-/** How long each command of batch.py may take. */
-const jobTimeoutSeconds = 20;
-
-/** A command that batch.py runs on the node. */
-interface Job {
-  readonly argv: readonly string[];
-  readonly stdin?: string;
-}
-
-/** The results of the commands that batch.py ran, by job name. */
-export type JobResults = Readonly<Record<string, ExecResult | undefined>>;
-
-/** The units, addresses, resource agents and Postfix instances to inspect on every node. */
+/** The units, addresses and resource agents to inspect on every node. */
 export interface InspectionTargets {
   /** The names of the systemd units that the cluster manages, each with its suffix. */
   readonly units: readonly string[];
@@ -43,8 +22,6 @@ export interface InspectionTargets {
   readonly stoppedAddresses: readonly string[];
   /** Maps each resource agent or fence agent to the path of its executable. */
   readonly agents: ReadonlyMap<string, string>;
-  /** The Postfix instances that the cluster runs. */
-  readonly postfix: readonly string[];
 }
 
 /** Determines from the CIB and the cluster status what to inspect on the nodes. */
@@ -56,9 +33,6 @@ export function findInspectionTargets(evidence: LintEvidence): InspectionTargets
     return ip === undefined ? [] : [{ ip, id: primitive.id }];
   });
   const devices = [...cib.primitives.values()].filter(isFencingDevice);
-  const instances = services.flatMap(
-    ({ agent }) => postfixInstanceOfUnit(agent.startsWith("systemd:") ? agent.slice(8) : "") ?? [],
-  );
   return {
     units: sortedUnique(
       listUnitManagers(cib, "")
@@ -75,7 +49,6 @@ export function findInspectionTargets(evidence: LintEvidence): InspectionTargets
         return file === undefined ? [] : [[agent, file] as const];
       }),
     ),
-    postfix: sortedUnique(instances),
   };
 }
 
@@ -104,16 +77,10 @@ show "$@" && direct=$(starters "$@")
 all=$({ printf '%s\n' $direct; starters $(printf '%s\n' $direct | grep '\.service$'); } | sort -u)
 [ -z "$all" ] || { echo; show $all; }`;
 
-/**
- * A shell script that prints the Postfix parameters. Its arguments are the command that prints the configuration
- * directory.
- */
-const showPostfixSettingsScript = `folder=$("$@") && exec postconf -c "$folder" ${emptyMynetworksOption} -x ${greetingParameters.join(" ")}`;
-
-/** Returns the Python script that runs all inspection commands on a node. */
-export function buildInspectionScript(targets: InspectionTargets, scale: TimeoutScale = {}, node = ""): string {
-  const { units, addresses, stoppedAddresses: silent, agents, postfix } = targets;
-  const jobs: Record<string, Job> = {
+/** Returns the commands that inspect a node. */
+export function inspectionJobs(targets: InspectionTargets): Jobs {
+  const { units, addresses, stoppedAddresses: silent, agents } = targets;
+  return {
     addresses: { argv: showAddressesCommand },
     pacemaker: { argv: ["pacemakerd", "--version"] },
     agents: { argv: ["sha256sum", "--", ...new Set(agents.values())] },
@@ -124,34 +91,15 @@ export function buildInspectionScript(targets: InspectionTargets, scale: Timeout
       argv: ["ip", addressFamilyFlag(ip), "-json", "route", "show", "match", ip],
     })),
     ...jobsFor(silent, "ping", (ip) => ({ argv: ["ping", addressFamilyFlag(ip), "-c", "1", "-W", "1", "--", ip] })),
-    ...(postfix.length > 0 && { listeners: { argv: showListenersCommand } }),
-    ...jobsFor(postfix, "folder", (instance) => ({ argv: findConfigFolderCommand(instance) })),
-    ...jobsFor(postfix, "setup", (instance) => ({
-      argv: pythonCommand("-"),
-      stdin: postfixSetupScript(instance, { node, scale }),
-    })),
-    ...jobsFor(postfix, "settings", (instance) => ({
-      argv: ["/bin/sh", "-c", showPostfixSettingsScript, "postconf", ...findConfigFolderCommand(instance)],
-    })),
   };
-  // Encoding the jobs as JSON twice yields a string literal that is also valid in Python.
-  return `import json\njobs = json.loads(${JSON.stringify(JSON.stringify(jobs))})\nseconds = ${scaleLimit(scale, jobTimeoutSeconds)}\n${readNodeScript(__dirname, "batch.py")}`;
 }
 
 const addressFamilyFlag = (ip: string): string => (isIPv6(ip) ? "-6" : "-4");
 
-/** Creates one job for each item, named "PREFIX ITEM". */
-function jobsFor(items: readonly string[], prefix: string, createJob: (item: string) => Job): Record<string, Job> {
-  return Object.fromEntries(items.map((item) => [`${prefix} ${item}`, createJob(item)]));
-}
-
 /** Parses the results of a node's inspection commands. The data of commands that failed is omitted. */
 export function parseNodeSnapshot(targets: InspectionTargets, results: JobResults): NodeSnapshot {
-  const { units, addresses, stoppedAddresses: silent, agents, postfix } = targets;
-  const stdoutOf = (name: string): string | undefined => {
-    const result = results[name];
-    return result?.code === 0 ? result.stdout : undefined;
-  };
+  const { units, addresses, stoppedAddresses: silent, agents } = targets;
+  const stdoutOf = (name: string): string | undefined => outputOf(results, name);
   const restartableUnits = stdoutOf("needrestart")?.match(/\S+/g);
   return {
     ...(restartableUnits && { restartableUnits }),
@@ -164,22 +112,6 @@ export function parseNodeSnapshot(targets: InspectionTargets, results: JobResult
       ...parseAgentHashes(agents, results.agents),
       ...units.flatMap((unit) => hashUnitFiles(unit, results[`unit ${unit}`])),
     ]),
-    postfix: new Map(
-      postfix.flatMap((instance) => {
-        const [folder, setup, settings] = ["folder", "setup", "settings"].map((prefix) =>
-          stdoutOf(`${prefix} ${instance}`),
-        );
-        if (!folder || !setup || !settings) return [];
-        const parsedSetup = JSON.parse(setup) as PostfixSetup;
-        const snapshot = {
-          folder: folder.trim().split("\n").at(-1)!,
-          setup: parsedSetup,
-          listeners: parseListeners(stdoutOf("listeners") ?? ""),
-          settings: { parameters: parsePostconfOutput(settings), services: Object.values(parsedSetup.master) },
-        };
-        return [[instance, snapshot] as const];
-      }),
-    ),
   };
 }
 

@@ -1,7 +1,5 @@
-/** Lint rules that compare the CIB with the state of the nodes: systemd units, IP addresses, agents and Postfix. */
+/** Lint rules that compare the CIB with the state of the nodes: systemd units, IP addresses and agents. */
 import { isIPv6 } from "node:net";
-import { printable } from "../../../common/toolOutput";
-import { acceptsDifferences } from "../../../pacemaker/marks/acceptedDifferences";
 import { isUnannounced, managedIpAddress } from "../../../pacemaker/model/addresses";
 import type { Primitive } from "../../../pacemaker/model/cib";
 import { parseDuration } from "../../../pacemaker/model/duration";
@@ -14,17 +12,13 @@ import {
   unitIndexKeys,
 } from "../../../pacemaker/model/managers";
 import { canonicalAddress, isLinkLocal, networkKey, type NodeAddress } from "../../../pacemaker/model/network";
-import { findHotStandby } from "../../../pacemaker/model/hotStandby";
 import { hasOperationInProgress } from "../../../pacemaker/model/status";
 import { wrappedInstances, shortUnitName } from "../../../pacemaker/model/unit";
 import { parsePrefix } from "../../../pacemaker/model/values";
-import { findListeningProblems } from "../../../mail/model/listening";
-import { formatPostfixCommand, postfixConfigFolder, postfixInstanceOfUnit } from "../../../mail/model/instance";
-import { adviseOnDifferences } from "../../../mail/configuration/model/maintainedTables";
-import { findSetupDifferences } from "../../../mail/comparison/model/setupDifferences";
 import {
   updateOperationCommand,
   defaultOperationTimeout,
+  groupNodesByValue,
   servicePrimitives,
   type UnitSnapshot,
   type LintEvidence,
@@ -177,49 +171,7 @@ export const nodeRules = {
       ];
     });
   },
-
-  "inet-interfaces": (evidence) =>
-    servicePrimitives(evidence).flatMap((primitive): LintProblem[] => {
-      const [, unit = ""] = /^systemd:(.+)$/.exec(primitive.agent) ?? [];
-      const instance = postfixInstanceOfUnit(unit);
-      if (instance === undefined) return [];
-      const listenProblems = ({ postfix }: NodeSnapshot): string[] => {
-        const instanceSnapshot = postfix.get(instance);
-        return instanceSnapshot === undefined
-          ? []
-          : serviceAddresses(evidence, primitive)
-              .flatMap((ip) => findListeningProblems(instanceSnapshot.settings, ip))
-              .map(({ text, parameter }) => JSON.stringify([text, parameter, instanceSnapshot.folder]));
-      };
-      return groupNodesByValue(evidence, listenProblems).map(([value, on]) => {
-        const [reason, parameter, folder] = JSON.parse(value) as [string, string, string];
-        return {
-          object: primitive.id,
-          why: `On ${on.join(", ")}, Postfix does not answer at the address: ${reason}.`,
-          command: formatPostfixCommand(instance, folder, `postconf -e ${parameter}=all`),
-          on,
-          otherwise: `The change takes effect when Postfix is restarted ("pcs resource restart ${primitive.id}"). Or declare the parameter in "postfix".`,
-        };
-      });
-    }),
-
-  "nodes-differ": (evidence) => [...findVersionDifferences(evidence), ...findPostfixDifferences(evidence)],
 } satisfies Record<string, LintRule>;
-
-/**
- * Groups the nodes by value: returns each value that `valuesOf` yields for any node, with the sorted names of those
- * nodes.
- */
-function groupNodesByValue(
-  { nodes }: LintEvidence,
-  valuesOf: (snapshot: NodeSnapshot) => readonly string[],
-): [value: string, nodes: string[]][] {
-  const nodesByValue = new Map<string, string[]>();
-  for (const [node, snapshot] of nodes)
-    for (const value of new Set(valuesOf(snapshot)))
-      nodesByValue.set(value, [...(nodesByValue.get(value) ?? []), node].sort());
-  return [...nodesByValue];
-}
 
 /** Returns the names of a unit and, if it is a wrapper, the names of the instances that it starts. */
 function unitAndInstanceNames(unit: UnitSnapshot): string[] {
@@ -317,17 +269,8 @@ function strayAddressProblem(object: string, { node, address }: { node: string; 
   };
 }
 
-/**
- * Returns the addresses at which clients reach a service: those in its group or, for a hot standby, those that follow
- * its clone.
- */
-function serviceAddresses({ cib }: LintEvidence, service: Primitive): string[] {
-  const members = cib.groups.get(service.group ?? "")?.members ?? findHotStandby(cib, service.id)?.addresses ?? [];
-  return members.flatMap((id) => managedIpAddress(cib.primitives.get(id)!) ?? []);
-}
-
 /** Reports Pacemaker versions, resource agents and unit files that differ between the nodes. */
-function findVersionDifferences(evidence: LintEvidence): LintProblem[] {
+export function findVersionDifferences(evidence: LintEvidence): LintProblem[] {
   const snapshots = [...evidence.nodes.values()];
   const items = new Set(snapshots.flatMap(({ versions }) => [...versions.keys()]));
   return [...items].sort().flatMap((item) => {
@@ -342,33 +285,6 @@ function findVersionDifferences(evidence: LintEvidence): LintProblem[] {
             .map(([value, on]) => `${value} on ${on.join(", ")}`)
             .join("; ")}.`,
           otherwise: `Install the same package on each node; for a file that someone has changed, declare SynchronizedFiles.`,
-        };
-  });
-}
-
-/** Reports the Postfix instances whose configuration differs between the nodes, unless the stack accepts that. */
-function findPostfixDifferences(evidence: LintEvidence): LintProblem[] {
-  const { cib, nodes, perNode, acceptingServices = [] } = evidence;
-  const instances = [...nodes.values()].flatMap(({ postfix }) => [...postfix.keys()]);
-  const servicesOf = indexBy([...cib.primitives.values()], ({ agent }) => {
-    const instance = postfixInstanceOfUnit(/^systemd:(.+)$/.exec(agent)?.[1] ?? "");
-    return instance === undefined ? [] : [instance];
-  });
-  return [...new Set(instances)].flatMap((instance) => {
-    const setups = [...nodes].flatMap(([node, { postfix }]) => {
-      const instanceSnapshot = postfix.get(instance);
-      return instanceSnapshot ? [[node, instanceSnapshot.setup] as const] : [];
-    });
-    const [service] = servicesOf([instance]);
-    if (service && (acceptsDifferences(cib, service.id) || acceptingServices.includes(service.id))) return [];
-    const differences = findSetupDifferences(new Map(setups), { perNode: perNode?.get(postfixConfigFolder(instance)) });
-    const lines = differences.map(({ text }) => printable(evidence, text));
-    return lines.length === 0
-      ? []
-      : {
-          object: service?.id ?? "postfix",
-          why: `Postfix's configuration differs between the nodes, so behavior may change after a failover: ${lines.join(". ")}.`,
-          otherwise: `${adviseOnDifferences(differences, `Make the configurations identical manually, declare the settings in "postfix", or accept them with "verifySync: false"`)}.`,
         };
   });
 }
