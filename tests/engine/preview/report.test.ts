@@ -9,7 +9,7 @@ import type { ClusterStatus } from "../../../provider/src/pacemaker/model/status
 import { formatPreviewMarkdown } from "../../../provider/src/cli/preview/markdown";
 import { formatPreviewSvg } from "../../../provider/src/cli/preview/svg";
 import { buildPreviewReport } from "../../../provider/src/cli/preview/report";
-import { formatPreviewTable } from "../../../provider/src/cli/preview/table";
+import { formatPreviewTable } from "../../../provider/src/cli/preview/text";
 import { shadowEffects } from "../../../provider/src/engine/preview/dryRun";
 import { resourceTypes } from "../../../provider/src/registry";
 import { findHealthyHelpers } from "../../../provider/src/cli/preview/helpers";

@@ -40,13 +40,13 @@ import {
   collectSmtpRemarks,
   type HealthVerdict,
 } from "../../mail/diagnosis/smtp";
-import { diagnoseUnguardedNodes } from "../../inspect/diagnosis/unguardedNodes";
+import { diagnoseUnguardedNodes } from "../../mail/diagnosis/agents";
 import { findStackMembers } from "../../mail/model/stacks";
 import { formatTimestamp } from "../format/time";
 import { diagnoseFencing } from "../../inspect/diagnosis/fencing";
 import { isUndecided, withSafeAdvice } from "../../inspect/diagnosis/safeAdvice";
 import { clearHistoryRemedy } from "../../inspect/diagnosis/causes/clearHistory";
-import { diagnoseGatedSide } from "../../mail/diagnosis/gate";
+import { diagnoseGatedSide } from "../../mail/diagnosis/splitCluster";
 import { mailFlowToJson, noDeliveryFacts, summarizeMail, type MailFlow } from "../../mail/diagnosis/mailFlow";
 import { findWellHelpers } from "../../mail/diagnosis/wellHelpers";
 

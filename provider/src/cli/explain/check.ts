@@ -14,7 +14,7 @@ import { isHealthCheck, isPackageAgent } from "../../pacemaker/model/healthCheck
 import { stableNodesOf } from "../../mail/intake/intake";
 import { findPostfixStacks } from "../../mail/model/stacks";
 import { explainResource, type Explanation } from "./answer";
-import { findWaitingResources } from "../../mail/diagnosis/gate";
+import { findWaitingResources } from "../../mail/diagnosis/splitCluster";
 
 /** The index of a state is its exit code. */
 const states = ["OK", "WARNING", "CRITICAL", "UNKNOWN"] as const;

@@ -29,7 +29,7 @@ import { compareWithActiveNodes, diagnoseDifferingNodes } from "../../mail/diagn
 import type { DeclaredDifferences } from "../../mail/comparison/model/sync";
 import { collectDeclaredDifferences } from "../perNode";
 import { findRefusedUnits } from "../../mail/diagnosis/refusedUnits";
-import { findServedTargets, servesWithoutQuorum } from "../../mail/diagnosis/gate";
+import { findServedTargets, servesWithoutQuorum } from "../../mail/diagnosis/splitCluster";
 
 export const explainCommand = defineCommand({
   usage: "[RESOURCE...] [--check] [--connect] [--json] [CONNECTION]",

@@ -16,7 +16,7 @@ import { explainSurvivorQuorumLoss } from "../../pacemaker/model/survivorVotes";
 import type { Votes } from "../../pacemaker/model/votes";
 import { stableNodesOf } from "../../mail/intake/intake";
 import type { Explanation } from "./answer";
-import { describeMissingNodes } from "../../mail/diagnosis/gate";
+import { describeMissingNodes } from "../../mail/diagnosis/splitCluster";
 
 /** The loss of one node, and the primitives that must go on without it. */
 interface Loss {

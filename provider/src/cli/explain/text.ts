@@ -3,7 +3,7 @@ import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
 import type { Answer, Explanation } from "./answer";
 import { diagnosticKey, uniqueDiagnostics, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
 import { formatHelpers, isAmongHelpers } from "../format/helpers";
-import { formatMail, withoutMailFindings } from "../format/mail";
+import { formatMail, withoutMailFindings } from "../format/findings";
 import { wrapDiagnostic, wrapText } from "../format/wrap";
 
 /**

@@ -8,7 +8,7 @@ import { findViolations } from "../../engine/preview/disruption/violations";
 import { showEntriesVariable } from "../../engine/preview/fileChanges";
 import type { Operation, OperationResult } from "../../engine/preview/operation";
 import { formatPreviewMarkdown, formatFailureMarkdown } from "./markdown";
-import { formatPreviewTable } from "./table";
+import { formatPreviewTable } from "./text";
 import { formatPreviewSvg } from "./svg";
 import { harmfulLosses, buildPreviewReport, buildReportWithoutCluster, type DryRunReport } from "./report";
 import { defineCommand, parseIntegerOption, type Output, type Cli } from "../command";

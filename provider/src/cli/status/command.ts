@@ -30,7 +30,7 @@ import { StackQueries } from "../stackQueries";
 import { readClusterResources, type ClusterResources } from "../stackState";
 import { UsageError } from "../usage";
 import type { ClusterSession, SessionOwner } from "../../engine/session/clusterSession";
-import { findServedTargets, servesWithoutQuorum } from "../../mail/diagnosis/gate";
+import { findServedTargets, servesWithoutQuorum } from "../../mail/diagnosis/splitCluster";
 
 export const statusCommand = defineCommand({
   usage: "[--watch | --json] [CONNECTION]",

@@ -1,7 +1,7 @@
 /** Formats the result of `status` for a terminal. */
 import { formatTable } from "../format/table";
 import { formatHelpers, isAmongHelpers } from "../format/helpers";
-import { formatMail, withoutMailFindings } from "../format/mail";
+import { formatMail, withoutMailFindings } from "../format/findings";
 import { describeSpool } from "../../mail/spool/model/locate";
 import type { Drift } from "./drift";
 import { terminalColumns, wrapText } from "../format/wrap";

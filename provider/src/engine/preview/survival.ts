@@ -1,6 +1,6 @@
 /** Simulates the loss of nodes, starting from the current state of a shadow cluster. */
 import { PacemakerError } from "../../common/errors";
-import { hasGate } from "../../inspect/lint/rules/gate";
+import { hasGate } from "../../inspect/lint/rules/withoutQuorum";
 import { parseCib } from "../../pacemaker/model/cib";
 import { explainSurvivorQuorumLoss } from "../../pacemaker/model/survivorVotes";
 import type { Votes } from "../../pacemaker/model/votes";

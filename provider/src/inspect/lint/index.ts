@@ -11,11 +11,11 @@ import type { LintEvidence, LintProblem, LintRules } from "./evidence";
 import { needrestartRules } from "./rules/needrestart";
 import { findVersionDifferences, nodeRules } from "./rules/nodes";
 import { resourceRules } from "./rules/resources";
-import { unitStarterRules } from "./rules/unitStarters";
+import { unitStarterRules } from "./rules/units";
 import { unlimitedStopRules } from "./rules/unlimitedStop";
 import { watchdogFallbackRules } from "./rules/watchdogFallback";
-import { fencingDeviceRules } from "./rules/fencingDevices";
-import { gateRules } from "./rules/gate";
+import { fencingDeviceRules } from "./rules/fencing";
+import { gateRules } from "./rules/withoutQuorum";
 import type { ServiceLint } from "./service";
 
 const findingRules = (service: ServiceLint): LintRules => ({

@@ -16,7 +16,7 @@ import { inlineRemedy, type Diagnostic } from "../../inspect/diagnosis/diagnosti
 import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import { listedFailuresOf } from "../../inspect/diagnosis/operationHistory";
 import { findNode } from "../queues/queues";
-import { servesWithoutQuorum } from "./gate";
+import { servesWithoutQuorum } from "./splitCluster";
 import { observeSideOf } from "../../inspect/diagnosis/observeAnySide";
 
 /** What base/units.py prints for a unit. */

@@ -4,7 +4,7 @@ import { PacemakerError } from "../../common/errors";
 import { poll, pollNeverEnds } from "../../common/poll";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { formatDiagnostic, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
-import { findOutsideHolder } from "../diagnosis/gate";
+import { findOutsideHolder } from "../diagnosis/splitCluster";
 import { diagnoseSmtpFault } from "../diagnosis/smtp";
 import { healthCheckOf } from "../../pacemaker/model/healthCheck";
 import { nodeNameOf } from "../../pacemaker/model/hostReport";

@@ -5,7 +5,7 @@ import { isFalse, isTrue } from "../../../pacemaker/model/placement";
 import { findProperty } from "../../../pacemaker/model/propertyNames";
 import { missingVoteRemedy } from "../../../pacemaker/model/votes";
 import { votingNodeNames, type LintEvidence, type LintProblem, type LintRule } from "../evidence";
-import { hasGate } from "./gate";
+import { hasGate } from "./withoutQuorum";
 
 export const clusterRules = {
   "no-fencing": (evidence) => {

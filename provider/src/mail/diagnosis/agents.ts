@@ -2,12 +2,12 @@
 import type { Primitive } from "../../pacemaker/model/cib";
 import { isHealthCheck, isPackageAgent } from "../../pacemaker/model/healthCheck";
 import { indexBy } from "../../pacemaker/model/lookup";
-import { diagnoseBrokenAgent } from "./brokenAgents";
-import { activeNodesOf, joinWithAnd } from "./causes/evidence";
-import { diagnoseOtherNodes } from "./causes/otherNodes";
-import type { Diagnostic } from "./diagnostic";
-import type { ClusterInspection } from "./inspectCluster";
-import { diagnoseNotInstalled, installAgentsRemedy } from "./missingAgent";
+import { diagnoseBrokenAgent } from "../../inspect/diagnosis/brokenAgents";
+import { activeNodesOf, joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
+import { diagnoseOtherNodes } from "../../inspect/diagnosis/causes/otherNodes";
+import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
+import { diagnoseNotInstalled, installAgentsRemedy } from "../../inspect/diagnosis/missingAgent";
 
 /** Returns the remarks for the stacks that contain one of the primitives. An agent may be missing where the stack may not run. */
 export function diagnoseUnguardedNodes(inspection: ClusterInspection, primitives: ReadonlySet<string>): Diagnostic[] {

@@ -1,14 +1,14 @@
 /** Reconstructs the recent failovers of each resource from the operation history in the CIB. */
-import { activeNodesOf } from "../../inspect/diagnosis/causes/evidence";
-import { findPreferences } from "../../inspect/diagnosis/causes/location";
-import { diagnoseIdleNode } from "../../inspect/diagnosis/causes/otherNodes";
-import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
+import { activeNodesOf } from "./causes/evidence";
+import { findPreferences } from "./causes/location";
+import { diagnoseIdleNode } from "./causes/otherNodes";
+import type { ClusterInspection } from "./inspectCluster";
 import type { PastOperation } from "../../pacemaker/model/history";
 import { isCloneOrBundle } from "../../pacemaker/model/inherited";
 import { resourceAndAncestors, primitivesIn } from "../../pacemaker/model/placement";
-import { formatSummary } from "../../inspect/diagnosis/diagnostic";
-import { listedFailuresOf, pastOperationsOf } from "../../inspect/diagnosis/operationHistory";
-import { findLostNode, reactionWindowMs } from "../../inspect/diagnosis/lostNodes";
+import { formatSummary } from "./diagnostic";
+import { listedFailuresOf, pastOperationsOf } from "./operationHistory";
+import { findLostNode, reactionWindowMs } from "./lostNodes";
 import { readHealthVerdicts } from "../../mail/diagnosis/smtp";
 import { isStackAgent } from "../../pacemaker/model/stackAgents";
 
