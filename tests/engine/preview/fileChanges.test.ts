@@ -2,10 +2,9 @@
 import { simulatedCluster } from "../../resources/simulatedCluster";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { formatPreviewMarkdown } from "../../../provider/src/cli/preview/markdown";
+import { formatPreviewMarkdown, formatPreviewTable } from "../../../provider/src/cli/preview/text";
 import { buildPreviewReport } from "../../../provider/src/cli/preview/report";
 import { parsePulumiPreview } from "../../../provider/src/cli/preview/steps";
-import { formatPreviewTable } from "../../../provider/src/cli/preview/text";
 import { findViolations } from "../../../provider/src/engine/preview/disruption/violations";
 import { dryRun } from "../../../provider/src/engine/preview/dryRun";
 import { encodeFileChanges, type FileChanges } from "../../../provider/src/engine/preview/fileChanges";

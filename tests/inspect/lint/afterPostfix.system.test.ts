@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import test from "node:test";
 import { findLateServers } from "../../../provider/src/mail/lint/afterPostfix";
-import { parseListeners } from "../../../provider/src/mail/lint/listeners";
+import { parseListeners } from "../../../provider/src/mail/lint/owners";
 import { serverUsesProgram, type ServerUse } from "../../../provider/src/mail/lint/uses";
 
 type Values = Record<string, string>;

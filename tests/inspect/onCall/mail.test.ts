@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { explainResources, type Answers } from "../../../provider/src/cli/explain/answer";
 import { formatExplanation } from "../../../provider/src/cli/explain/text";
-import { formatHelpers } from "../../../provider/src/cli/format/helpers";
+import { formatHelpers } from "../../../provider/src/cli/format/findings";
 import { buildStatusReport } from "../../../provider/src/cli/status/status";
 import { formatStatusReport } from "../../../provider/src/cli/status/text";
 import { commandRemedy, type Diagnostic } from "../../../provider/src/inspect/diagnosis/diagnostic";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { renderScreen } from "../../../provider/src/cli/status/screen";
+import { renderScreen } from "../../../provider/src/cli/status/text";
 
 test("draws a frame line by line, and erases the rest of the previous frame", () => {
   assert.equal(renderScreen("one\ntwo\n", { rows: 24, columns: 80 }), "\x1b[Hone\x1b[K\ntwo\x1b[K\n\x1b[J");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { findFailovers } from "../../../provider/src/inspect/diagnosis/failovers";
+import { findFailovers } from "../../../provider/src/cli/status/failovers";
 import { buildStatusReport } from "../../../provider/src/cli/status/status";
 import { formatStatusReport } from "../../../provider/src/cli/status/text";
 import { night, nightOn, suites } from "./situations";

@@ -11,7 +11,7 @@ import { findActiveNode } from "../../../provider/src/engine/waits/activeNode";
 import { findCloneInstances } from "../../../provider/src/engine/waits/clone";
 import { explainResources, requestedPrimitives } from "../../../provider/src/cli/explain/answer";
 import { judge } from "../../../provider/src/cli/explain/check";
-import { findFailovers } from "../../../provider/src/inspect/diagnosis/failovers";
+import { findFailovers } from "../../../provider/src/cli/status/failovers";
 import { parseInspection, type ClusterInspection } from "../../../provider/src/inspect/diagnosis/inspectCluster";
 import { diagnoseNetwork } from "../../../provider/src/mail/diagnosis/network";
 import { parseSchedulerSnapshot } from "../../../provider/src/pacemaker/model/simulatedActions";

@@ -1,7 +1,7 @@
 /** What `explain` advises on the last living nodes of a fenced cluster. soak/scenarios/siteOutage.test.ts runs the commands. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { diagnoseLastNodes } from "../../../provider/src/inspect/diagnosis/lastNodes";
+import { diagnoseLastNodes } from "../../../provider/src/inspect/diagnosis/fencing";
 import type { HostReport } from "../../../provider/src/pacemaker/model/hostReport";
 import { joinReports } from "../../../provider/src/pacemaker/model/jointView";
 import { parseStatus } from "../../../provider/src/pacemaker/model/status";

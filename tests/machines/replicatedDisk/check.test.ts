@@ -6,7 +6,7 @@ import { explainResources, requestedPrimitives } from "../../../provider/src/cli
 import { judge } from "../../../provider/src/cli/explain/check";
 import type { Diagnostic } from "../../../provider/src/inspect/diagnosis/diagnostic";
 import { diagnoseOutdatedNodes } from "../../../provider/src/mail/diagnosis/outdatedNodes";
-import { diagnoseReplicas } from "../../../provider/src/mail/diagnosis/replicas";
+import { diagnoseReplicas } from "../../../provider/src/mail/diagnosis/spool";
 import { splitBrainRemedy } from "../../../provider/src/pacemaker/model/drbd/remedies";
 import { toReplication } from "../../../provider/src/mail/spool/replicas";
 import { nightOn } from "../../inspect/onCall/situations";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { formatDiagnostic } from "../../../provider/src/inspect/diagnosis/diagnostic";
-import { describeReplicas, diagnoseReplicas } from "../../../provider/src/mail/diagnosis/replicas";
+import { describeReplicas, diagnoseReplicas } from "../../../provider/src/mail/diagnosis/spool";
 import { parseCib } from "../../../provider/src/pacemaker/model/cib";
 import type { ClusterStatus } from "../../../provider/src/pacemaker/model/status";
 import { toReplication } from "../../../provider/src/mail/spool/replicas";

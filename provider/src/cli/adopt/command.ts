@@ -15,7 +15,7 @@ import { findSystemdUnitName } from "../../mail/queues/strandedMail";
 import { connectToAllHosts } from "../../pacemaker/nodes/nodeSet";
 import { arePortsOpen } from "../../engine/waits/serviceCheck";
 import { findDisablingResource, findCommonStartedNode } from "../../engine/waits/start";
-import { readAgentActions } from "../../inspect/preflight/actions";
+import { readAgentActions } from "../../inspect/preflight/agents";
 import type { MessageSink } from "../../common/reporter";
 import { observeShared } from "../../pacemaker/cib/cibReader";
 import type { Connection } from "../../common/connection";

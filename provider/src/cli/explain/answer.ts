@@ -12,7 +12,7 @@ import {
 import { findPreferences } from "../../inspect/diagnosis/causes/location";
 import { diagnoseIdleNode, diagnoseOtherNodes } from "../../inspect/diagnosis/causes/otherNodes";
 import { lacksPromotion } from "../../inspect/diagnosis/causes/promotion";
-import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
+import { listedFailuresOf, pastOperationsOf, type ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import { isCloneOrBundle } from "../../pacemaker/model/inherited";
 import { resourceAndAncestors, resolveResourceIds } from "../../pacemaker/model/placement";
 import { hasOperationInProgress, isUnclean } from "../../pacemaker/model/status";
@@ -27,7 +27,6 @@ import {
   type DiagnosticJson,
 } from "../../inspect/diagnosis/diagnostic";
 import { rankCauses, rankPromotionCauses } from "../../inspect/diagnosis/rootCauses";
-import { listedFailuresOf, pastOperationsOf } from "../../inspect/diagnosis/operationHistory";
 import { diagnoseNotInstalled } from "../../inspect/diagnosis/missingAgent";
 import { isRunningCorrectly, diagnoseOnOfflineNode, onlineLocationsOf } from "../../inspect/diagnosis/locations";
 import {
@@ -40,15 +39,14 @@ import {
   collectSmtpRemarks,
   type HealthVerdict,
 } from "../../mail/diagnosis/smtp";
-import { diagnoseUnguardedNodes } from "../../mail/diagnosis/agents";
+import { diagnoseUnguardedNodes, findWellHelpers } from "../../mail/diagnosis/agents";
 import { findStackMembers } from "../../mail/model/stacks";
 import { formatTimestamp } from "../format/time";
 import { diagnoseFencing } from "../../inspect/diagnosis/fencing";
 import { isUndecided, withSafeAdvice } from "../../inspect/diagnosis/safeAdvice";
-import { clearHistoryRemedy } from "../../inspect/diagnosis/causes/clearHistory";
+import { clearHistoryRemedy } from "../../inspect/diagnosis/causes/failedStop";
 import { diagnoseGatedSide } from "../../mail/diagnosis/splitCluster";
 import { mailFlowToJson, noDeliveryFacts, summarizeMail, type MailFlow } from "../../mail/diagnosis/mailFlow";
-import { findWellHelpers } from "../../mail/diagnosis/wellHelpers";
 
 /** The state of one resource, and the causes of that state. */
 export interface Answer<Cause = Diagnostic> {

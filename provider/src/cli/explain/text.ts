@@ -2,9 +2,14 @@
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
 import type { Answer, Explanation } from "./answer";
 import { diagnosticKey, uniqueDiagnostics, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
-import { formatHelpers, isAmongHelpers } from "../format/helpers";
-import { formatMail, withoutMailFindings } from "../format/findings";
-import { wrapDiagnostic, wrapText } from "../format/wrap";
+import {
+  formatHelpers,
+  isAmongHelpers,
+  formatMail,
+  withoutMailFindings,
+  wrapDiagnostic,
+  wrapText,
+} from "../format/findings";
 
 /**
  * Formats the result of `explain`: first the mail, then the resources that are not running, with their causes and

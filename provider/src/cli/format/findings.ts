@@ -1,11 +1,11 @@
-/** Formats the lines about mail with which `explain` and `status` begin. */
+/** Formats what `explain` and `status` both print: findings, mail and helpers, for a terminal of 80 columns. */
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
-import { findingKey, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import { findingKey, formatSummary, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
 import type { AddressIntake, MailFlow } from "../../mail/diagnosis/mailFlow";
 import { countQueuedMessages, describeAge } from "../../mail/queues/model/queues";
-import { wrapText } from "./wrap";
+import { hotStandbyCloneId } from "../../pacemaker/model/hotStandby";
 
-/** Returns a paragraph for each Postfix resource. Each ends with an empty line. */
+/** Returns the paragraphs with which a report begins, one for each Postfix resource. Each ends with an empty line. */
 export function formatMail(flows: readonly MailFlow[], formatFinding: (finding: Diagnostic) => string[]): string[] {
   const wrap = (text: string): string[] => wrapText(text, "", "  ");
   return flows.flatMap((flow) => [
@@ -61,4 +61,51 @@ function describeQueues({ queues }: MailFlow): string {
       return size === 0 ? `${node} empty` : `${node} ${size} (oldest ${describeAge(queue.oldestSeconds)}${held})`;
     })
     .join(", ");
+}
+
+/** Whether a resource is one of the helpers, or the clone of one. */
+export function isAmongHelpers(helpers: readonly string[], id: string): boolean {
+  return helpers.some((helper) => id === helper || id === hotStandbyCloneId(helper));
+}
+
+/** Returns one line for the package's agents that are well, if any. It has their number if their ids do not fit. */
+export function formatHelpers(helpers: readonly string[], prefix: string): string[] {
+  const line = prefix + helpers.join(", ");
+  return helpers.length === 0 ? [] : [line.length <= terminalColumns ? line : `${prefix}${helpers.length}`];
+}
+
+export const terminalColumns = 80;
+
+/**
+ * Wraps text into lines. A word that is longer than a line is not split, so that it can be copied.
+ *
+ * @param prefix The beginning of the first line.
+ * @param indent The beginning of every other line.
+ */
+export function wrapText(text: string, prefix: string, indent = " ".repeat(prefix.length)): string[] {
+  const lines: string[] = [];
+  let line = prefix;
+  let isEmpty = true;
+  for (const word of text.split(" ")) {
+    if (!isEmpty && line.length + 1 + word.length > terminalColumns) {
+      lines.push(line);
+      line = indent;
+      isEmpty = true;
+    }
+    line += isEmpty ? word : ` ${word}`;
+    isEmpty = false;
+  }
+  return [...lines, line];
+}
+
+/**
+ * Wraps a diagnostic, and lists its commands below it. Each command is one unwrapped line, so that it can be copied.
+ */
+export function wrapDiagnostic(diagnostic: Diagnostic, prefix: string, indent = " ".repeat(prefix.length)): string[] {
+  const { remedy } = diagnostic;
+  const commands = remedy && !remedy.isInline ? remedy.commands : [];
+  return [
+    ...wrapText(formatSummary(diagnostic), prefix, indent),
+    ...commands.map((command) => `${indent}    ${command}`),
+  ];
 }

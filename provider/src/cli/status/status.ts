@@ -10,7 +10,7 @@ import type { SpoolLocation } from "../../mail/spool/model/locate";
 import type { Drift } from "./drift";
 import { diagnosticToJson, findingKey, formatSummary, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
 import { explainResources, explainResource, withTestResults, type Answer } from "../explain/answer";
-import { findFailovers, type Failover } from "../../inspect/diagnosis/failovers";
+import { findFailovers, type Failover } from "./failovers";
 import { mailFlowToJson, noDeliveryFacts, type MailFlow } from "../../mail/diagnosis/mailFlow";
 import type { HealthVerdict } from "../../mail/diagnosis/smtp";
 

@@ -5,7 +5,7 @@ import { connectionOf, type Properties } from "../manifest/inputs";
 import { findPreflightError } from "../../inspect/preflight/preflight";
 import { connectionAddresses } from "../../inspect/preflight/reservedAddresses";
 import { PacemakerError, refusedChange } from "../../common/errors";
-import { findClaimants } from "../../inspect/preflight/claims";
+import { findClaimants } from "../../inspect/preflight/addresses";
 import { addressInUseRule } from "../../inspect/lint/evidence";
 import { describeOtherManagers, findHolders } from "../../pacemaker/model/heldAddresses";
 import { placeKey, type FloatingAddress } from "../../pacemaker/model/addresses";

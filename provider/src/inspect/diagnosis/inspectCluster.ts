@@ -1,4 +1,4 @@
-/** Reads the state of a cluster for the commands `explain`, `status` and `graph`. */
+/** Reads the state of a cluster for the commands `explain`, `status` and `graph`, and looks up its past operations. */
 import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
 import { readJointView } from "../../pacemaker/nodes/hostReports";
 import { askPartitionOf } from "../../pacemaker/nodes/partition";
@@ -7,7 +7,7 @@ import { parseOperationHistory, type PastOperation } from "../../pacemaker/model
 import { parsePlacement } from "../../pacemaker/model/placement";
 import { parseSimulatedStatus } from "../../pacemaker/model/simulatedStatus";
 import type { JointView } from "../../pacemaker/model/jointView";
-import type { ClusterStatus } from "../../pacemaker/model/status";
+import type { ClusterStatus, FailureStatus } from "../../pacemaker/model/status";
 import {
   isNodeLostError,
   parseToolOutput,
@@ -18,6 +18,7 @@ import {
 import type { Evidence } from "./causes/evidence";
 import { simulate } from "../../pacemaker/cib/simulate";
 import { withPrintableReasons } from "../../pacemaker/nodes/cibSecrets";
+import { indexByResource } from "../../pacemaker/model/lookup";
 
 /** The state of a cluster at one moment, with everything that is needed to diagnose it. */
 export interface ClusterInspection {
@@ -87,4 +88,27 @@ export function parseInspection(
     history: parseOperationHistory(cibXml),
     evidence: { placement: parsePlacement(cibXml), simulated: parseSimulatedStatus(simulation), now },
   };
+}
+
+/** Returns the recorded operations of the resources, in the order in which they ended. */
+export function pastOperationsOf({ cib, history }: ClusterInspection, resources: readonly string[]): PastOperation[] {
+  return cib.memo(indexByResource<PastOperation>, history)(resources);
+}
+
+/** Returns the failed operations of the resources, in the order in which crm_mon lists them. */
+export function listedFailuresOf({ cib, status }: ClusterInspection, resources: readonly string[]): FailureStatus[] {
+  return cib.memo(indexByResource<FailureStatus>, status.failures)(resources);
+}
+
+/**
+ * Returns when the oldest recorded operation on the node ended, in epoch milliseconds, or Infinity if there is none.
+ */
+export function oldestOperationTime({ cib, history }: ClusterInspection, node: string): number {
+  return cib.memo(indexOldestOperationTimes, history).get(node) ?? Infinity;
+}
+
+function indexOldestOperationTimes(history: ClusterInspection["history"]): Map<string, number> {
+  const oldest = new Map<string, number>();
+  for (const { node, ended } of history) oldest.set(node, Math.min(ended, oldest.get(node) ?? Infinity));
+  return oldest;
 }

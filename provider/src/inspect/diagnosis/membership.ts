@@ -2,11 +2,10 @@
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { queryNodes } from "../../pacemaker/nodes/onEach";
 import { PacemakerError } from "../../common/errors";
-import type { JointView } from "../../pacemaker/model/jointView";
+import { isGated, type JointView, type Disagreement } from "../../pacemaker/model/jointView";
 import { missingVoteRemedy } from "../../pacemaker/model/votes";
 import { joinWithAnd } from "./causes/evidence";
-import type { Diagnostic } from "./diagnostic";
-import { diagnoseDisagreements } from "./disagreements";
+import { commandRemedy, inlineRemedy, type Diagnostic } from "./diagnostic";
 
 /** Finds no broken link if the login user may not ask corosync. */
 export async function inspectMembership(session: NodeClient, view: JointView): Promise<Diagnostic[]> {
@@ -62,4 +61,73 @@ function findBrokenLinks(output: string): string[] {
     .split(/^LINK ID /m)
     .filter((link) => nodesIn(link, "disconnected").some((id) => reached.includes(id)))
     .map((link) => String(parseInt(link)));
+}
+
+/** Diagnoses the hosts that contradict the joint view of the cluster. */
+export function diagnoseDisagreements(view: JointView): Diagnostic[] {
+  const { source, isDecided, disagreements } = view;
+  const splitOff = disagreements.filter(({ kind }) => kind === "split").map(({ subject }) => subject);
+  const hasGate = isGated(source.status);
+  const gateNote = hasGate ? ". A side without the address waits while another machine serves there" : "";
+  const split: Diagnostic = {
+    code: "node-disagrees",
+    subject: "",
+    nodes: splitOff,
+    text: `the cluster is split: Pacemaker also runs on ${joinWithAnd(splitOff)}, which ${source.node} takes for offline${gateNote}. Look at corosync's network`,
+    remedy: commandRemedy("corosync-cfgtool -s", ""),
+  };
+  const undecided: Diagnostic = {
+    code: "undecided",
+    subject: "",
+    text:
+      `${hasGate ? "each side of the cluster goes on by itself" : "no side of the cluster is known to have the only quorum"}, so this is only the view of ${source.node}, and ` +
+      `nothing should be stopped or removed on its word`,
+  };
+  // A cluster whose nodes agree that they have no quorum has a diagnostic of its own.
+  const isInDoubt = !isDecided && (disagreements.length > 0 || source.status.quorate);
+  return [
+    ...(isInDoubt ? [undecided] : []),
+    ...(splitOff.length > 0 ? [split] : []),
+    ...disagreements.flatMap((one) => diagnoseHost(view, one) ?? []),
+  ];
+}
+
+/** The nodes of a split share one diagnostic. */
+function diagnoseHost({ source }: JointView, { kind, subject }: Disagreement): Diagnostic | undefined {
+  const ofNode = (text: string, unit: string): Diagnostic => ({
+    code: "node-disagrees",
+    subject,
+    nodes: [subject],
+    text,
+    remedy: commandRemedy(`journalctl -u ${unit}`, `on ${subject}`),
+  });
+  switch (kind) {
+    case "split":
+      return undefined;
+    case "frozen":
+      return ofNode(`corosync hangs on ${subject}, so what Pacemaker says there is out of date`, "corosync");
+    case "stale":
+      return ofNode(`${subject} takes itself for a member, but ${source.node} counts it as offline`, "corosync");
+    case "unresponsive":
+      return ofNode(
+        `Pacemaker does not answer on ${subject}, although ${source.node} counts it as online`,
+        "pacemaker",
+      );
+    case "stray":
+      return {
+        code: "stray-host",
+        subject,
+        text: `${subject} is among connection.hosts, but runs a cluster of its own, as after a new installation`,
+        remedy: inlineRemedy(
+          ["pulumi up --refresh"],
+          (up) => `: if the program has a Cluster, run ${up} to add it again`,
+        ),
+      };
+    case "foreign":
+      return {
+        code: "foreign-host",
+        subject,
+        text: `${subject} is among connection.hosts, but belongs to another cluster than ${source.node}`,
+      };
+  }
 }

@@ -2,10 +2,9 @@
 import { isPackageAgent } from "../../pacemaker/model/healthCheck";
 import { nodesWithoutAgent } from "../../pacemaker/model/history";
 import { joinWithAnd } from "./causes/evidence";
-import type { ClusterInspection } from "./inspectCluster";
-import { pastOperationsOf } from "./operationHistory";
+import { pastOperationsOf, type ClusterInspection } from "./inspectCluster";
 import { inlineRemedy, type Diagnostic } from "./diagnostic";
-import { clearHistoryRemedy } from "./causes/clearHistory";
+import { clearHistoryRemedy } from "./causes/failedStop";
 
 /** The remedy for a node that lacks an agent of this package. The installation has Pacemaker probe the resource again. */
 export const installAgentsRemedy = inlineRemedy(

@@ -4,12 +4,11 @@ import { joinWithAnd, implicitResourcesOf, usableNodes, type Evidence } from "./
 import { findReasonsNotPromoted, diagnoseUnusableNodes } from "./causes/notStarted";
 import { diagnoseMultipleActiveBlock } from "./causes/settings";
 import { diagnosticKey, subjectIs, uniqueDiagnostics, withoutRemedy, type Diagnostic } from "./diagnostic";
-import type { ClusterInspection } from "./inspectCluster";
+import { listedFailuresOf, type ClusterInspection } from "./inspectCluster";
 import { resourceAndAncestors } from "../../pacemaker/model/placement";
-import { listedFailuresOf } from "./operationHistory";
 import { diagnoseNotInstalled } from "./missingAgent";
 import { isMultipleActive, diagnoseOnOfflineNode, onlineLocationsOf } from "./locations";
-import { clearHistoryRemedy } from "./causes/clearHistory";
+import { clearHistoryRemedy } from "./causes/failedStop";
 
 export interface RankedCauses {
   /** The causes, the most likely first. */

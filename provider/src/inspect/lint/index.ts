@@ -3,18 +3,14 @@
  * docs/reference/cli.md has a section for each rule.
  */
 import { isUndecided } from "../diagnosis/safeAdvice";
-import { clusterRules } from "./rules/cluster";
+import { clusterRules, disagreementRules } from "./rules/cluster";
 import { constraintRules } from "./rules/constraints";
-import { disagreementRules } from "./rules/disagreements";
 import { earlyTakeoverRules } from "./rules/earlyTakeover";
 import type { LintEvidence, LintProblem, LintRules } from "./evidence";
-import { needrestartRules } from "./rules/needrestart";
+import { needrestartRules, unitStarterRules, unlimitedStopRules } from "./rules/units";
 import { findVersionDifferences, nodeRules } from "./rules/nodes";
 import { resourceRules } from "./rules/resources";
-import { unitStarterRules } from "./rules/units";
-import { unlimitedStopRules } from "./rules/unlimitedStop";
-import { watchdogFallbackRules } from "./rules/watchdogFallback";
-import { fencingDeviceRules } from "./rules/fencing";
+import { watchdogFallbackRules, fencingDeviceRules } from "./rules/fencing";
 import { gateRules } from "./rules/withoutQuorum";
 import type { ServiceLint } from "./service";
 

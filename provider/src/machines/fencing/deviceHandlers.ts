@@ -1,6 +1,6 @@
 /** The StonithDevice resource type: a fencing device. */
 import { z } from "zod";
-import { assertOptionsMatchMetadata } from "../../inspect/preflight/metadata";
+import { assertOptionsMatchMetadata } from "../../inspect/preflight/agents";
 import { observeRecent, observeShared } from "../../pacemaker/cib/cibReader";
 import { sameValue } from "../../pacemaker/model/values";
 import { readOperations } from "../../pacemaker/plan/operations";

@@ -1,13 +1,13 @@
-/** Finds the nodes on which a Postfix stack may run without its health check, or without another of its agents. */
+/** Finds the nodes on which the package's agents are missing or do not work, and the agents that need no attention. */
 import type { Primitive } from "../../pacemaker/model/cib";
-import { isHealthCheck, isPackageAgent } from "../../pacemaker/model/healthCheck";
+import { isHealthCheck, isPackageAgent, agentFaults, brokenAttributeOf } from "../../pacemaker/model/healthCheck";
 import { indexBy } from "../../pacemaker/model/lookup";
-import { diagnoseBrokenAgent } from "../../inspect/diagnosis/brokenAgents";
-import { activeNodesOf, joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
+import { activeNodesOf, joinWithAnd, usableNodes } from "../../inspect/diagnosis/causes/evidence";
 import { diagnoseOtherNodes } from "../../inspect/diagnosis/causes/otherNodes";
-import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
-import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
+import { inlineRemedy, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import { pastOperationsOf, type ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import { diagnoseNotInstalled, installAgentsRemedy } from "../../inspect/diagnosis/missingAgent";
+import { isRunningCorrectly, onlineLocationsOf } from "../../inspect/diagnosis/locations";
 
 /** Returns the remarks for the stacks that contain one of the primitives. An agent may be missing where the stack may not run. */
 export function diagnoseUnguardedNodes(inspection: ClusterInspection, primitives: ReadonlySet<string>): Diagnostic[] {
@@ -57,4 +57,41 @@ function diagnoseNode(
   if (!cause || cause.code === "node-allowed") return [];
   const text = `the health check ${check.id} does not run on ${node}, ${consequence}: ${cause.text}`;
   return [{ ...common, text, ...(cause.remedy && { remedy: cause.remedy }) }];
+}
+
+/** Finds the nodes on which the agent is installed, but does not work. */
+function diagnoseBrokenAgent(inspection: ClusterInspection, agent: Primitive): Diagnostic[] {
+  const { simulated, placement } = inspection.evidence;
+  const { id, options } = agent;
+  const { service = "" } = options;
+  const online = new Set(simulated.nodes.filter((node) => node.online).map(({ name }) => name));
+  return placement.nodes.flatMap(({ name: node, attributes }) => {
+    const fault =
+      describeFailedOperation(inspection, id, node) ??
+      agentFaults.get(attributes.get(brokenAttributeOf(id))?.value ?? "");
+    if (fault === undefined || !online.has(node)) return [];
+    const consequence = isHealthCheck(agent) ? `, so a hang of ${service} goes unnoticed there` : "";
+    const text = `the agent of ${id} does not work on ${node} (${fault})${consequence}`;
+    const remedy = inlineRemedy(
+      [`journalctl -t ${id}`, "pulumi up --refresh"],
+      (log, update) => `: see ${log} there, and run ${update} if its files are damaged`,
+    );
+    return [{ code: "unguarded-node", subject: id, nodes: [node], text, remedy }];
+  });
+}
+
+/** A damaged launcher cannot publish its fault, but Pacemaker records the failure that it ignores. */
+function describeFailedOperation(inspection: ClusterInspection, id: string, node: string): string | undefined {
+  const last = pastOperationsOf(inspection, [id]).findLast((operation) => operation.node === node);
+  return last?.isFailure && last.interval > 0 ? `its monitor fails with exit code ${last.exitCode}` : undefined;
+}
+
+/** Returns the ids of the agents that run wherever they should, and that no remark is about. */
+export function findWellHelpers(inspection: ClusterInspection, remarks: readonly Diagnostic[]): string[] {
+  const ready = usableNodes(inspection.evidence);
+  return [...inspection.cib.primitives.values()]
+    .filter((primitive) => isPackageAgent(primitive) && isRunningCorrectly(inspection, primitive.id))
+    .filter(({ id, parent }) => !parent || ready.every((node) => onlineLocationsOf(inspection, id).includes(node)))
+    .filter(({ id, parent }) => !remarks.some(({ subject }) => subject === id || subject === parent?.id))
+    .map(({ id }) => id);
 }

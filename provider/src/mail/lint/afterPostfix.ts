@@ -6,8 +6,7 @@ import { postfixInstanceOfUnit } from "../model/instance";
 import type { ServerRole } from "../model/serverUnits";
 import type { LintProblem } from "../../inspect/lint/evidence";
 import type { MailEvidence } from "./evidence";
-import type { Listener } from "./listeners";
-import { findServingMembers, type GroupMember } from "./owners";
+import { findServingMembers, type Listener, type GroupMember } from "./owners";
 import type { ServerUse } from "./uses";
 
 export const afterPostfixRule = "after-postfix";

@@ -11,7 +11,7 @@ import { postfixSetupScript, type DeclaredDifferences, type PostfixSetup } from 
 import type { StackPolicy } from "../configuration/policy";
 import { emptyMynetworksOption, findConfigFolderCommand, postfixInstanceOfUnit } from "../model/instance";
 import { greetingParameters, parsePostconfOutput, type PostfixSettings } from "../model/listening";
-import { parseListeners, showListenersCommand, type Listener } from "./listeners";
+import { parseListeners, showListenersCommand, type Listener } from "./owners";
 import { serverUsesProgram, type PostfixTexts, type ServerUse } from "./uses";
 
 /** The input of the rules on mail. Only the command `lint` collects what this adds. */

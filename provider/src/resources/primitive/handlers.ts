@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { assertNoSecondManager } from "../../pacemaker/systemd/managers";
 import { findActiveNode } from "../../engine/waits/activeNode";
-import { assertOptionsMatchMetadata, findReloadableOptions } from "../../inspect/preflight/metadata";
+import { assertOptionsMatchMetadata, findReloadableOptions } from "../../inspect/preflight/agents";
 import { observeRecent, observeShared, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { hasRecordedReplacement, sameIdReplacementInputs } from "../../engine/lifecycle/replacements";
 import { removeGateMarks } from "../../engine/changes/gate";

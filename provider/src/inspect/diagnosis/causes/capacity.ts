@@ -6,7 +6,7 @@ import { infinityScore, formatScore, parseScore } from "../../../pacemaker/model
 import { child, children } from "../../../pacemaker/model/xml";
 import { joinWithAnd, outermostResourceOf, type Evidence, type NodeCause } from "./evidence";
 import { inlineRemedy, subjectIs, type Diagnostic } from "../diagnostic";
-import { clearHistoryRemedy } from "./clearHistory";
+import { clearHistoryRemedy } from "./failedStop";
 
 /** Returns the nodes whose `#health` attributes add up to a negative score under the `node-health-strategy`. */
 export function nodeHealthCauses(evidence: Evidence, id: string): NodeCause[] {

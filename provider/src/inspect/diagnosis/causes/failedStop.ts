@@ -1,8 +1,12 @@
-/** Diagnoses a systemd unit that Pacemaker could not stop, and that blocks its resource because no node is fenced. */
+/** Diagnoses a systemd unit that Pacemaker could not stop, and advises when the history of a resource may be cleared. */
 import { unitOfAgent } from "../../../pacemaker/model/managers";
 import type { ClusterStatus } from "../../../pacemaker/model/status";
 import { quoteArgv } from "../../../common/quote";
-import { commandRemedy, subjectIs, type Diagnostic } from "../diagnostic";
+import { commandRemedy, subjectIs, inlineRemedy, type Diagnostic, type Remedy } from "../diagnostic";
+import { isPending, type UnsettledUnit } from "../../../pacemaker/model/history";
+import { primitivesIn, resourceAndAncestors, type Placement } from "../../../pacemaker/model/placement";
+import { fullUnitName } from "../../../pacemaker/model/unit";
+import { pcsCommandFor } from "./evidence";
 
 export interface FailedUnitStop {
   readonly id: string;
@@ -12,7 +16,7 @@ export interface FailedUnitStop {
   readonly command: string;
 }
 
-/** Returns an entry for each node on which the resource is blocked after a failed stop of its unit. */
+/** Returns an entry for each node on which the resource is blocked after a failed stop of its unit, without fencing. */
 export function findFailedUnitStops({ resources, failures }: ClusterStatus, id: string): FailedUnitStop[] {
   const resource = resources.get(id);
   const unit = resource?.blocked ? unitOfAgent(resource.agent) : undefined;
@@ -39,4 +43,48 @@ export function failedStopDiagnostic({ id, node, command }: FailedUnitStop): Dia
     ),
     remedy: commandRemedy(command, "there"),
   };
+}
+
+/**
+ * Returns the remedy that clears the history, or what has to come before it. The history must not be cleared while the
+ * resource's unit starts or stops: pacemaker/systemd/settledUnits.ts says why.
+ *
+ * @param id the resource, or undefined for all resources
+ * @param effect as for `commandRemedy`
+ */
+export function clearHistoryRemedy(
+  placement: Placement,
+  verb: "cleanup" | "refresh",
+  id: string | undefined,
+  effect?: string,
+): Remedy {
+  const unsettled = findUnsettledUnit(placement, verb, id);
+  if (!unsettled)
+    return commandRemedy(
+      id === undefined ? `pcs resource ${verb}` : `${pcsCommandFor(placement, id)} ${verb} ${id}`,
+      effect,
+    );
+  const { resource, node, task, unit } = unsettled;
+  return isPending(unsettled)
+    ? inlineRemedy(
+        [],
+        () => `; wait for the ${task} of ${resource} on ${node} to end, because a ${verb} now would stall the cluster`,
+      )
+    : inlineRemedy(
+        [killAndCleanUpCommand(resource, node, fullUnitName(unit))],
+        (command) => `; the stop of ${resource} has failed. Run ${command} on ${node}, which loses its unsaved data`,
+      );
+}
+
+/** pcs clears the whole group or clone. A cleanup leaves the history alone on a node where it has no failure. */
+function findUnsettledUnit(
+  placement: Placement,
+  verb: "cleanup" | "refresh",
+  id: string | undefined,
+): UnsettledUnit | undefined {
+  const cleared =
+    id === undefined ? undefined : primitivesIn(placement, resourceAndAncestors(placement, id).at(-1)?.id ?? id);
+  return placement.unsettledUnits.find(
+    ({ resource, hasFailed }) => (cleared?.includes(resource) ?? true) && (hasFailed || verb === "refresh"),
+  );
 }

@@ -46,7 +46,7 @@ import {
   type Diagnostic,
 } from "../diagnostic";
 import { groupEntries } from "../../../common/groups";
-import { clearHistoryRemedy } from "./clearHistory";
+import { clearHistoryRemedy } from "./failedStop";
 
 /**
  * Diagnoses why Pacemaker does not start the resources. A cause that excludes only some nodes is reported only if no

@@ -8,7 +8,7 @@ import { listUnitManagers } from "../../../pacemaker/model/managers";
 import { parseAddresses, showAddressesCommand } from "../../../pacemaker/model/network";
 import { parseUnit, startProperties, unitProperties } from "../../../pacemaker/model/unit";
 import { jobsFor, outputOf, type JobResults, type Jobs } from "./jobs";
-import { listRestartableCommand } from "../rules/needrestart";
+import { listRestartableCommand } from "../rules/units";
 import type { ExecResult } from "../../../ssh/exec";
 
 /** The units, addresses and resource agents to inspect on every node. */

@@ -1,4 +1,4 @@
-/** Lint rules for cluster-wide settings and node states: fencing, quorum, maintenance and standby. */
+/** Lint rules for the whole cluster and its nodes: disagreements, fencing, quorum, maintenance and standby. */
 import { enabledFencingDevices, fencingDevices, isFencedByWatchdog, mayFence } from "../../../pacemaker/model/fencing";
 import { describeMetaSource, commandToRemoveMeta, unmanagingSettings } from "../../../pacemaker/model/inherited";
 import { isFalse, isTrue } from "../../../pacemaker/model/placement";
@@ -6,6 +6,8 @@ import { findProperty } from "../../../pacemaker/model/propertyNames";
 import { missingVoteRemedy } from "../../../pacemaker/model/votes";
 import { votingNodeNames, type LintEvidence, type LintProblem, type LintRule } from "../evidence";
 import { hasGate } from "./withoutQuorum";
+import { formatDiagnostic } from "../../diagnosis/diagnostic";
+import { diagnoseDisagreements } from "../../diagnosis/membership";
 
 export const clusterRules = {
   "no-fencing": (evidence) => {
@@ -190,3 +192,12 @@ function findUnmanagedResources({ placement, now }: LintEvidence): LintProblem[]
     }
   return [...problems.values()];
 }
+
+export const disagreementRules: Readonly<Record<string, LintRule>> = {
+  "nodes-disagree": ({ view }) =>
+    (view ? diagnoseDisagreements(view) : []).map((diagnostic) => ({
+      object: diagnostic.subject || "cluster",
+      why: `The hosts do not agree: ${formatDiagnostic(diagnostic)}.`,
+      otherwise: `Repair that first. "pulumi-pacemaker explain" shows what it means for the resources.`,
+    })),
+};

@@ -2,9 +2,9 @@
 import { managedIpAddress } from "../../../pacemaker/model/addresses";
 import type { ConfiguredOperation, Primitive } from "../../../pacemaker/model/cib";
 import { parseDuration } from "../../../pacemaker/model/duration";
-import { failedStopDiagnostic, findFailedUnitStops } from "../../diagnosis/causes/failedStop";
+import { failedStopDiagnostic, findFailedUnitStops, clearHistoryRemedy } from "../../diagnosis/causes/failedStop";
 import { failCount } from "../../../pacemaker/model/failures";
-import { isPackageAgent } from "../../../pacemaker/model/healthCheck";
+import { isPackageAgent, healthCheckDefaults, healthCheckOf } from "../../../pacemaker/model/healthCheck";
 import { isCloneOrBundle, resolveMeta } from "../../../pacemaker/model/inherited";
 import { resourceAndAncestors, isFalse, isTrue, primitivesIn } from "../../../pacemaker/model/placement";
 import { evaluateRule, type RuleContext } from "../../../pacemaker/model/rule";
@@ -20,9 +20,24 @@ import {
   type LintProblem,
   type LintRule,
 } from "../evidence";
-import { healthCheckDetectionMs } from "./healthCheck";
 import { colocatedSets, hasPreferredNode } from "../links";
-import { clearHistoryRemedy } from "../../diagnosis/causes/clearHistory";
+import { isDisabled } from "../../../pacemaker/marks/staged";
+import { findMonitor } from "../../../pacemaker/plan/monitors";
+
+/**
+ * Returns the longest time that the health check of a service takes to detect a failure, in milliseconds. Returns
+ * undefined if the service has no enabled health check.
+ */
+function healthCheckDetectionMs({ cib }: LintEvidence, service: Primitive): number | undefined {
+  const check = healthCheckOf(cib, service.id);
+  const monitor = check && findMonitor(check);
+  if (!check || !monitor) return undefined;
+  const clone = cib.clones.get(check.parent?.id ?? "");
+  if (isDisabled(check) || (clone && isDisabled(clone))) return undefined;
+  const { timeout = healthCheckDefaults.timeout, failures = healthCheckDefaults.failures } = check.options;
+  // All retries run within one monitor operation, so the interval counts only once.
+  return (parseDuration(monitor.interval) ?? 0) + Number(failures) * (parseDuration(timeout) ?? 0);
+}
 
 export const resourceRules = {
   "no-stickiness": (evidence) => {

@@ -1,4 +1,4 @@
-/** The lint rule that finds cluster-managed systemd units that systemd can start because of another unit. */
+/** Lint rules for the systemd units that the cluster manages: what else starts or restarts them, and how they stop. */
 import { listUnitManagers } from "../../../pacemaker/model/managers";
 import { fullUnitName, wrappedInstances, type Unit } from "../../../pacemaker/model/unit";
 import {
@@ -7,8 +7,11 @@ import {
   findOutsideStart,
   startLinkRemedy,
 } from "../../../pacemaker/model/unitStarters";
-import type { LintProblem, LintRule } from "../evidence";
+import { servicePrimitives, type LintProblem, type LintRule } from "../evidence";
 import type { UnitStart } from "../../../pacemaker/systemd/outsideStarts";
+import { parseDuration } from "../../../pacemaker/model/duration";
+import { quoteArgv } from "../../../common/quote";
+import { stopTimeout, systemdStopLimits } from "./nodes";
 
 /** The systemd units of one node, by primary name and by alias. */
 type Units = ReadonlyMap<string, Unit>;
@@ -63,3 +66,71 @@ function formatProblem(object: string, { start, unit }: UnitStart, on: string[])
       : { command: `systemctl disable ${start.disable}`, on }),
   };
 }
+
+/**
+ * The share of Pacemaker's timeout that is proposed as systemd's limit. systemd applies its limit to `ExecStop=`, and
+ * then again to the wait after SIGTERM.
+ */
+const proposedShare = 0.4;
+
+/** Only a recommendation, because the package of a unit may have chosen no stop limit to protect unsaved data. */
+export const unlimitedStopRules = {
+  "unlimited-stop": (evidence) =>
+    servicePrimitives(evidence).flatMap((primitive): LintProblem | [] => {
+      const timeout = stopTimeout(evidence, primitive);
+      const timeoutMs = parseDuration(timeout ?? "");
+      const unlimited = systemdStopLimits(evidence, primitive).filter(({ limitMs }) => limitMs === Infinity);
+      if (!timeoutMs || unlimited.length === 0) return [];
+      const { unit } = unlimited[0]!;
+      const folder = quoteArgv([`/etc/systemd/system/${unit}.d`]);
+      const seconds = Math.ceil((timeoutMs * proposedShare) / 1000);
+      return {
+        object: primitive.id,
+        why:
+          `A stop that hangs gets its node fenced, or leaves it blocked if there is no fencing: Pacemaker gives up after ${timeout}, ` +
+          `and systemd never kills ${unit}. With a limit, the service loses what it has not saved by then.`,
+        command:
+          `mkdir -p ${folder} && printf '[Service]\\nTimeoutStopSec=${seconds}\\n' >${folder}/stop-limit.conf && ` +
+          `systemctl daemon-reload`,
+        on: [...new Set(unlimited.map(({ node }) => node))].sort(),
+        otherwise: `Or declare that drop-in with SynchronizedFiles.`,
+      };
+    }),
+} satisfies Record<string, LintRule>;
+
+/** needrestart's configuration is Perl. The file of a Cluster reads the CIB, which only root may do, and excludes all. */
+const listRestartableScript = String.raw`
+exit if !-x "/usr/sbin/needrestart" || -s "/etc/needrestart/conf.d/pulumi-pacemaker.conf";
+our %nrconf = (verbosity => 0);
+do "/etc/needrestart/needrestart.conf";
+exit 1 if $@;
+exit if $nrconf{restart} eq "l";
+my @skipped = (@{$nrconf{blacklist_rc}}, grep { !$nrconf{override_rc}{$_} } keys %{$nrconf{override_rc}});
+for my $unit (@ARGV) { print "$unit\n" unless grep { $unit =~ /$_/ } @skipped }`;
+
+/** Returns the command that prints those of the cluster's daemons and of its units that needrestart does not skip. */
+export function listRestartableCommand(units: readonly string[]): string[] {
+  const services = units.filter((unit) => unit.endsWith(".service"));
+  return ["perl", "-e", listRestartableScript, "--", "corosync.service", "pacemaker.service", ...services];
+}
+
+export const needrestartRules = {
+  needrestart: ({ nodes }) => {
+    const affected = [...nodes].filter(([, { restartableUnits = [] }]) => restartableUnits.length > 0);
+    if (affected.length === 0) return [];
+    const units = [...new Set(affected.flatMap(([, { restartableUnits = [] }]) => restartableUnits))].sort();
+    const on = affected.map(([node]) => node).sort();
+    // The beginning of a name also covers corosync-qdevice, and the wrapper of an instance such as postfix@-.
+    const names = new Set(units.map((unit) => unit.replace(/(@.*|\.service)$/, "").replace(/[^\w-]/g, "\\$&")));
+    const line = `$nrconf{override_rc}{qr(^(${[...names].join("|")})\\b)} = 0;`;
+    return [
+      {
+        object: "needrestart",
+        why: `After an upgrade on ${on.join(", ")}, it may restart ${units.join(", ")} outside the cluster's control.`,
+        command: `${quoteArgv(["printf", "%s\\n", line])} >>/etc/needrestart/conf.d/pacemaker.conf`,
+        on,
+        otherwise: `If a Cluster has formed these nodes, run "pulumi up --refresh".`,
+      },
+    ];
+  },
+} satisfies Record<string, LintRule>;
