@@ -48,15 +48,17 @@ test("if both names of a property are set, the new name takes precedence from Pa
 
 describe("lint", () => {
   const remarks = (rule: string, values: Values, resources: string) =>
-    lintRules(mailLint)[rule]!({
-      ...evidence({ resources }),
-      placement: { ...evidence({ resources }).placement, properties: values },
-    });
+    [
+      lintRules(mailLint)[rule]!({
+        ...evidence({ resources }),
+        placement: { ...evidence({ resources }).placement, properties: values },
+      }),
+    ].flat();
 
   test("reports fencing-enabled=false, and uses that name in the suggested command", () => {
     const [found] = remarks("no-fencing", { "fencing-enabled": "false" }, device());
-    assert.match(found!.why, /\(fencing-enabled=false\)/);
-    assert.equal(found!.command, "pcs property set fencing-enabled=true");
+    assert.match(found!.text, /\(fencing-enabled=false\)/);
+    assert.equal(found!.remedy?.commands[0], "pcs property set fencing-enabled=true");
   });
 
   test("reports no unfenced node while fencing is off", () => {

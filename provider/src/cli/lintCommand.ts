@@ -4,7 +4,8 @@ import { collectLintEvidence, tryFencingDevices } from "../inspect/lint/collect/
 import type { Connection } from "../common/connection";
 import { parsePromisedOutage } from "../inspect/lint/evidence";
 import type { DeclaredDifferences } from "../mail/comparison/model/sync";
-import { runLintRules, runRecommendationRules, lintRules, type Finding } from "../inspect/lint";
+import { runLintRules, runRecommendationRules, lintRules } from "../inspect/lint";
+import type { Finding } from "../common/finding";
 import { mailLint } from "../mail/lint";
 import { defineCommand, type Output, type Cli } from "./command";
 import { connectionOptions, stackOfConnection, withConnection, type ConnectionValues } from "./connection";
@@ -65,7 +66,8 @@ async function lint(
     ignored,
   );
   const recommendations = runRecommendationRules(evidence, ignored);
-  if (json) out(`${JSON.stringify({ findings, recommendations, ignored }, undefined, 2)}\n`);
+  const result = { findings: findings.map(toJson), recommendations: recommendations.map(toJson), ignored };
+  if (json) out(`${JSON.stringify(result, undefined, 2)}\n`);
   else out(formatLintFindings(findings, recommendations));
   for (const { node, error } of uncheckedNodes) err(`${node} was not checked: ${error.message}\n`);
   return findings.length > 0 || uncheckedNodes.length > 0 ? 1 : 0;
@@ -126,23 +128,25 @@ function assertKnownRules(source: string, names: readonly string[]): void {
     throw new UsageError(`${source} ${unknown}: there is no such lint rule. The rules are ${known.join(", ")}`);
 }
 
+/** Returns a finding with the property names of `lint --json`. */
+function toJson({ code, subject, text, remedy, nodes, advice }: Finding): object {
+  return { name: code, object: subject, why: text, command: remedy?.commands[0], on: nodes, otherwise: advice };
+}
+
 /** Formats lint findings and recommendations for the terminal. */
 export function formatLintFindings(findings: readonly Finding[], recommendations: readonly Finding[] = []): string {
   const all = [
     ...findings,
-    ...recommendations.map((recommendation) => ({
-      ...recommendation,
-      object: `${recommendation.object} (a recommendation)`,
-    })),
+    ...recommendations.map((one) => ({ ...one, subject: `${one.subject} (a recommendation)` })),
   ];
   if (all.length === 0) return "No problems found.\n";
   return all
-    .map(({ name, object, why, command, on, otherwise }) =>
+    .map(({ code, subject, text, remedy, nodes, advice }) =>
       [
-        `${name}: ${object}`,
-        why,
-        ...(command === undefined ? [] : [`  ${command}${on ? `    # on ${on.join(", ")}` : ""}`]),
-        ...(otherwise === undefined ? [] : [otherwise]),
+        `${code}: ${subject}`,
+        text,
+        ...(remedy?.commands ?? []).map((command) => `  ${command}${nodes ? `    # on ${nodes.join(", ")}` : ""}`),
+        ...(advice === undefined ? [] : [advice]),
       ].join("\n  "),
     )
     .map((text) => `${text}\n`)

@@ -1,4 +1,5 @@
 /** Messages for the user that are not errors: warnings, preview lines and progress. */
+import { formatFinding, type Finding } from "./finding";
 
 export interface Message {
   readonly isWarning: boolean;
@@ -101,17 +102,9 @@ export class Reporter {
   }
 
   /** Reports a lint finding. docs/reference/cli.md describes each rule under its name. */
-  finding(finding: {
-    readonly name: string;
-    readonly object: string;
-    readonly why: string;
-    readonly command?: string;
-    readonly otherwise?: string;
-  }): void {
-    const { name, object, why, command, otherwise } = finding;
-    const remedies = [command && `Run "${command}" to fix it.`, otherwise];
-    const remedy = remedies.filter(Boolean).join(" ");
-    this.send(false, object, `lint: ${object}: ${why} ${remedy} (${name})`);
+  finding(finding: Finding): void {
+    const { code, subject } = finding;
+    this.send(false, subject, `lint: ${subject}: ${formatFinding(finding)} (${code})`);
   }
 
   /** Reports that a long wait continues, with the current state of what is awaited. */

@@ -98,7 +98,7 @@ export async function adoptServer(server: Server) {
     listing: formatListing("192.0.2.12", adopted, [...secrets.keys()]),
     input: { main, master, maps, files },
     subjects: (topic: string) => [
-      ...new Set(adopted.notes.filter((one) => one.topic === topic).map((one) => one.subject)),
+      ...new Set(adopted.notes.filter((one) => one.code === topic).map((one) => one.subject)),
     ],
   };
 }

@@ -1,7 +1,7 @@
 /** What the advice says of a file that cron has rewritten on a node. tests/cluster/postfix/maintainedTable.test.ts has the set-up. */
 import assert from "node:assert/strict";
 import test from "node:test";
-import { formatSummary } from "../../../provider/src/inspect/diagnosis/diagnostic";
+import { formatSummary } from "../../../provider/src/common/finding";
 import { diagnoseDifferingNodes } from "../../../provider/src/mail/diagnosis/differingNodes";
 import { diagnoseOutdatedNodes } from "../../../provider/src/mail/diagnosis/outdatedNodes";
 import { parseCib } from "../../../provider/src/pacemaker/model/cib";

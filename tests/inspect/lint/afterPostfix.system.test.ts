@@ -114,7 +114,7 @@ for (const [what, [units, main, master = {}, sockets = {}]] of Object.entries(ca
       listeners,
     );
     assert.deepEqual(
-      problems.map(({ object }) => object),
+      problems.map(({ subject }) => subject),
       units.split(" ").filter((id) => id.endsWith("!")),
     );
   });

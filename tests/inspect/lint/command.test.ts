@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { formatLintFindings } from "../../../provider/src/cli/lintCommand";
 import { run } from "../../../provider/src/cli/run";
+import { fixCommand } from "../../../provider/src/common/finding";
 
 async function command(...argv: string[]) {
   let [out, err] = ["", ""];
@@ -34,11 +35,11 @@ describe("pulumi-pacemaker lint", () => {
   });
 
   test("prints the object, the reason, the fix and the nodes of each finding", () => {
-    const finding = { name: "enabled-unit", object: "web", why: "Why." };
+    const finding = { code: "enabled-unit", subject: "web", text: "Why." };
     assert.equal(
       formatLintFindings([
-        { ...finding, command: "systemctl disable nginx", on: ["a", "b"] },
-        { ...finding, command: "pcs", otherwise: "Or declare it." },
+        { ...finding, remedy: fixCommand("systemctl disable nginx"), nodes: ["a", "b"] },
+        { ...finding, remedy: fixCommand("pcs"), advice: "Or declare it." },
       ]),
       `enabled-unit: web
   Why.

@@ -8,7 +8,7 @@ function findings(role: string, isPromotable: boolean) {
     operations: `<op id="m" name="monitor" interval="30s" role="${role}"/>`,
   });
   const resources = isPromotable ? `<clone id="all">${db}${meta("all", { promotable: "true" })}</clone>` : db;
-  return resourceRules["no-monitor"](evidence({ resources })).map(({ why, command }) => [why, command]);
+  return resourceRules["no-monitor"](evidence({ resources })).map(({ text, remedy }) => [text, remedy?.commands[0]]);
 }
 
 const add = "pcs resource op add db monitor interval=29s";

@@ -25,12 +25,12 @@ describe("lint rules", () => {
       for (const [object, command, given] of has) {
         const found = only(name, given);
         assert.deepEqual(
-          found.map((one) => [one.name, one.object, one.command]),
+          found.map((one) => [one.code, one.subject, one.remedy?.commands[0]]),
           [[name, object, command]],
         );
-        const [{ why, otherwise, command: ends }] = found as [(typeof found)[number]];
-        assert.match(why, /^\S.*\.$/s);
-        assert.ok(ends !== undefined || otherwise !== undefined);
+        const [{ text, advice, remedy }] = found as [(typeof found)[number]];
+        assert.match(text, /^\S.*\.$/s);
+        assert.ok(remedy !== undefined || advice !== undefined);
       }
     });
 
@@ -59,7 +59,7 @@ describe("lint rules", () => {
 
   test("the marks of a deleted gate do not excuse the lack of quorum and fencing", () => {
     assert.deepEqual(
-      runLintRules(mailLint, evidence({ ...gatedStack(), resources: "", constraints: "" })).map(({ name }) => name),
+      runLintRules(mailLint, evidence({ ...gatedStack(), resources: "", constraints: "" })).map(({ code }) => code),
       ["no-fencing", "quorum-ignored", "unsafe-gate"],
     );
   });

@@ -3,7 +3,7 @@ import test, { describe } from "node:test";
 import { explainResources, listExplainableIds, type Answer } from "../../../provider/src/cli/explain/answer";
 import { formatExplanation } from "../../../provider/src/cli/explain/text";
 import { explainAsJson, nightOn, suites } from "./situations";
-import type { DiagnosticJson } from "../../../provider/src/inspect/diagnosis/diagnostic";
+import type { FindingJson } from "../../../provider/src/common/finding";
 
 for (const suite of suites)
   describe(`explain (${suite})`, () => {
@@ -114,7 +114,7 @@ for (const suite of suites)
       const bound = nightOn(suite, (cib) =>
         cib.replace("</constraints>", `<rsc_order id="off-first" first="off" then="banned"/></constraints>`),
       );
-      const [{ causes }] = explainAsJson(bound, ["banned"]).answers as [Answer<DiagnosticJson>];
+      const [{ causes }] = explainAsJson(bound, ["banned"]).answers as [Answer<FindingJson>];
       const bond = causes.find(({ why }) => why.includes("off-first"));
       assert.equal(bond?.why, "banned starts only after off, which is Stopped (constraint off-first)");
       assert.deepEqual(bond.commands, []);
@@ -174,12 +174,12 @@ for (const suite of suites)
       const failed = nightOn(suite, undefined, (seen) =>
         seen.replaceAll(`standby="true" standby_onfail="false"`, `standby="true" standby_onfail="true"`),
       );
-      const [{ elsewhere }] = explainAsJson(failed, ["web_ip"]).answers as [Answer<DiagnosticJson>];
+      const [{ elsewhere }] = explainAsJson(failed, ["web_ip"]).answers as [Answer<FindingJson>];
       assert.deepEqual(elsewhere.at(-1), {
         node: "node-03",
         why: [{ why: "node-03 is in standby after a failure (on-fail=standby)", commands: ["pcs resource cleanup"] }],
       });
-      const [{ evidence }] = explainAsJson(failed, ["broken"]).answers as [Answer<DiagnosticJson>];
+      const [{ evidence }] = explainAsJson(failed, ["broken"]).answers as [Answer<FindingJson>];
       assert.ok(
         evidence.includes(
           `node-03 is in standby after a failure (on-fail=standby): run "pcs resource cleanup" to undo this`,

@@ -8,7 +8,7 @@ import { judge } from "../../../provider/src/cli/explain/check";
 import { PacemakerError } from "../../../provider/src/common/errors";
 import { diagnoseDeliveries } from "../../../provider/src/mail/diagnosis/delivery";
 import { diagnoseSpools } from "../../../provider/src/mail/diagnosis/spool";
-import type { Diagnostic } from "../../../provider/src/inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "../../../provider/src/mail/diagnosis/diagnostic";
 import { parseCib } from "../../../provider/src/pacemaker/model/cib";
 import type { DeliveryReport } from "../../../provider/src/mail/intake/model/delivery";
 import type { QueueStatus } from "../../../provider/src/mail/queues/model/queues";
@@ -28,7 +28,7 @@ function remarksOf(queue: Partial<QueueStatus>, report: Partial<DeliveryReport>,
   return diagnoseDeliveries(view, queuesOf(queue), new Map([["mail_service", reports]]), now);
 }
 
-async function line(remarks: readonly Diagnostic[]): Promise<string> {
+async function line(remarks: readonly MailDiagnostic[]): Promise<string> {
   const explanation = explainResources(inspection, ["mail"], [], [], remarks);
   const requested = requestedPrimitives(inspection, ["mail"]);
   const { state, summary } = await judge(

@@ -4,23 +4,23 @@ import test, { describe } from "node:test";
 import { explainResources } from "../../../provider/src/cli/explain/answer";
 import { formatExplanation } from "../../../provider/src/cli/explain/text";
 import { buildStatusReport } from "../../../provider/src/cli/status/status";
+import type { MailDiagnostic } from "../../../provider/src/mail/diagnosis/diagnostic";
 import {
+  subjectIs,
   commandRemedy,
-  diagnosticToJson,
-  formatDiagnostic,
-  formatSummary,
-  inlineRemedy,
   operatorRemedy,
   parenthesizedRemedy,
-  subjectIs,
-  type Diagnostic,
-} from "../../../provider/src/inspect/diagnosis/diagnostic";
+  inlineRemedy,
+  formatFinding,
+  formatSummary,
+  findingToJson,
+} from "../../../provider/src/common/finding";
 import { collectFindings, type Findings } from "../../../provider/src/inspect/diagnosis/explain";
 import { rankCauses } from "../../../provider/src/inspect/diagnosis/rootCauses";
 import { explainAsJson, nightOn, suites } from "./situations";
 
 /** Replaces all wording with one text, which contains phrases and a command from other diagnostics. */
-function reword(diagnostic: Diagnostic): Diagnostic {
+function reword(diagnostic: MailDiagnostic): MailDiagnostic {
   const text = `(UNCLEAN) because it failed there for an unknown reason: run "pcs cluster destroy" to remove the dependency`;
   const { remedy } = diagnostic;
   return { ...diagnostic, text, shortText: text, ...(remedy && { remedy: { ...remedy, text: "" } }) };
@@ -37,7 +37,7 @@ function rewordAll(findings: Findings): Findings {
   };
 }
 
-const outline = (diagnostics: readonly Diagnostic[]) =>
+const outline = (diagnostics: readonly MailDiagnostic[]) =>
   diagnostics.map(({ code, subject, remedy }) => [code, subject, ...(remedy?.commands ?? [])].join(" | "));
 
 for (const suite of suites)
@@ -91,7 +91,7 @@ test("an agent's exit reason is never offered as a command", () => {
 });
 
 describe("formats", () => {
-  const disabled: Diagnostic = { code: "disabled", ...subjectIs("my_web", "off") };
+  const disabled: MailDiagnostic = { code: "disabled", ...subjectIs("my_web", "off") };
   const command = `cibadmin --delete --xpath "//*[@id='a']/nvpair"`;
 
   test("a remedy is part of an error's line, and is listed separately in JSON", () => {
@@ -101,14 +101,14 @@ describe("formats", () => {
       [operatorRemedy(command), `my_web is off; left unchanged. Run "${command}" to undo this`],
       [parenthesizedRemedy(command), `my_web is off ("${command}")`],
     ] as const) {
-      assert.equal(formatDiagnostic({ ...disabled, remedy }), line);
-      assert.deepEqual(diagnosticToJson({ ...disabled, remedy }), { why: "my_web is off", commands: [command] });
+      assert.equal(formatFinding({ ...disabled, remedy }), line);
+      assert.deepEqual(findingToJson({ ...disabled, remedy }), { why: "my_web is off", commands: [command] });
     }
   });
 
   test("an inline remedy stays in the sentence in JSON", () => {
     const remedy = inlineRemedy(["a", "b"], (a, b) => `: run ${a} or ${b}`);
-    assert.deepEqual(diagnosticToJson({ ...disabled, remedy }), {
+    assert.deepEqual(findingToJson({ ...disabled, remedy }), {
       why: `my_web is off: run "a" or "b"`,
       commands: ["a", "b"],
     });

@@ -6,7 +6,8 @@ import { formatExplanation } from "../../../provider/src/cli/explain/text";
 import { formatHelpers } from "../../../provider/src/cli/format/findings";
 import { buildStatusReport } from "../../../provider/src/cli/status/status";
 import { formatStatusReport } from "../../../provider/src/cli/status/text";
-import { commandRemedy, type Diagnostic } from "../../../provider/src/inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "../../../provider/src/mail/diagnosis/diagnostic";
+import { commandRemedy } from "../../../provider/src/common/finding";
 import type { Intake } from "../../../provider/src/mail/intake/model/intake";
 import type { QueueStatus } from "../../../provider/src/mail/queues/model/queues";
 import { ip, runOn } from "./fakeHosts";
@@ -23,8 +24,8 @@ const withoutThird = (seen: string): string => seen.replace(/(name="node-03" id=
 function reportsOf({
   intake = { outcome: "answered", port: 25 } as Intake,
   queues = allEmpty as Record<string, Partial<QueueStatus>>,
-  findings = [] as Diagnostic[],
-  remarks = [] as Diagnostic[],
+  findings = [] as MailDiagnostic[],
+  remarks = [] as MailDiagnostic[],
   inspection = nightOn("bookworm"),
 }) {
   const target = { service: "mail_service", addressId: "mail_ip", address: ip, node: "node-02", from: "node-02" };
@@ -48,7 +49,7 @@ function beginning(given: Parameters<typeof reportsOf>[0]): string[] {
   return firstParagraph(explain);
 }
 
-const finding = (code: Diagnostic["code"], node: string): Diagnostic => ({
+const finding = (code: MailDiagnostic["code"], node: string): MailDiagnostic => ({
   code,
   subject: "mail_service",
   nodes: [node],

@@ -8,9 +8,9 @@ import { parseCib } from "../../../provider/src/pacemaker/model/cib";
 import { resolveMeta, commandToRemoveMeta } from "../../../provider/src/pacemaker/model/inherited";
 import { parsePlacement } from "../../../provider/src/pacemaker/model/placement";
 import { explainAsJson, nightOn, suites, type Suite } from "./situations";
-import type { DiagnosticJson } from "../../../provider/src/inspect/diagnosis/diagnostic";
+import type { FindingJson } from "../../../provider/src/common/finding";
 
-const answer = (situation: ClusterInspection, id: string): Answer<DiagnosticJson> =>
+const answer = (situation: ClusterInspection, id: string): Answer<FindingJson> =>
   explainAsJson(situation, [id]).answers[0]!;
 
 /** The night on which node-02 has died, and could not be fenced: Pacemaker counts as active what it ran. */

@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { explainResources, requestedPrimitives } from "../../../provider/src/cli/explain/answer";
 import { judge } from "../../../provider/src/cli/explain/check";
-import type { Diagnostic } from "../../../provider/src/inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "../../../provider/src/mail/diagnosis/diagnostic";
 import { diagnoseOutdatedNodes } from "../../../provider/src/mail/diagnosis/outdatedNodes";
 import { diagnoseReplicas } from "../../../provider/src/mail/diagnosis/spool";
 import { splitBrainRemedy } from "../../../provider/src/pacemaker/model/drbd/remedies";
@@ -18,7 +18,7 @@ const inspection = nightOn("bookworm");
 async function check(states: string[], ids = ["mail"]): Promise<string> {
   const outputs = new Map(states.map((state, index) => [`node-0${index + 1}`, procLines(state)]));
   const requested = requestedPrimitives(inspection, ids);
-  const remarks: Diagnostic[] = [
+  const remarks: MailDiagnostic[] = [
     { code: "certificate-expiry", subject: "mail_service", text: "a certificate expires" },
     ...diagnoseOutdatedNodes(
       inspection.cib,

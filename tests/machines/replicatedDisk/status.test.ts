@@ -1,7 +1,7 @@
 /** What `status` and `explain` say about the replicas of a spool. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatDiagnostic } from "../../../provider/src/inspect/diagnosis/diagnostic";
+import { formatFinding } from "../../../provider/src/common/finding";
 import { describeReplicas, diagnoseReplicas } from "../../../provider/src/mail/diagnosis/spool";
 import { parseCib } from "../../../provider/src/pacemaker/model/cib";
 import type { ClusterStatus } from "../../../provider/src/pacemaker/model/status";
@@ -21,7 +21,7 @@ const replicationOf = (states: string[], failures: object[] = []) =>
   );
 const replicasOf = (...states: string[]) => replicationOf(states).replicas;
 const remarksOn = (...states: string[]) =>
-  diagnoseReplicas(new Map([["spool", replicationOf(states)]])).map(formatDiagnostic);
+  diagnoseReplicas(new Map([["spool", replicationOf(states)]])).map(formatFinding);
 const waiting = (generation: number[]) =>
   `cs:WFConnection ro:Secondary/Unknown ds:Consistent/DUnknown\n${generationLine(generation)}\n`;
 

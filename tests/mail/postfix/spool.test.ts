@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
 import { formatQueueTable } from "../../../provider/src/cli/queues/counts";
-import { formatDiagnostic } from "../../../provider/src/inspect/diagnosis/diagnostic";
+import { formatFinding } from "../../../provider/src/common/finding";
 import { diagnoseSpools } from "../../../provider/src/mail/diagnosis/spool";
 import { parseCib } from "../../../provider/src/pacemaker/model/cib";
 import { findDrainServices } from "../../../provider/src/mail/queues/model/drainServices";
@@ -59,7 +59,7 @@ describe("a spool in a hand-made group", () => {
   test("causes remarks only about mail outside it, and about a missing mount", () => {
     const remarks = (...queues: QueueStatus[]) =>
       diagnoseSpools(cibOf(directory), new Map([["smtp", queuesOf(...queues)]]))
-        .map((remark) => formatDiagnostic(remark))
+        .map((remark) => formatFinding(remark))
         .join("\n");
     assert.equal(remarks(queue(directory, 3), queue("/")), "");
     assert.match(remarks(queue(directory, 3), queue("/", 1)), /^node-02 has mail in its own queue.*--drain node-02/);

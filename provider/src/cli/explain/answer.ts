@@ -16,16 +16,16 @@ import { listedFailuresOf, pastOperationsOf, type ClusterInspection } from "../.
 import { isCloneOrBundle } from "../../pacemaker/model/inherited";
 import { resourceAndAncestors, resolveResourceIds } from "../../pacemaker/model/placement";
 import { hasOperationInProgress, isUnclean } from "../../pacemaker/model/status";
+import type { MailDiagnostic } from "../../mail/diagnosis/diagnostic";
 import {
-  commandRemedy,
-  diagnosticToJson,
-  findingKey,
-  formatDiagnostic,
   subjectIs,
-  uniqueDiagnostics,
-  type Diagnostic,
-  type DiagnosticJson,
-} from "../../inspect/diagnosis/diagnostic";
+  commandRemedy,
+  findingKey,
+  uniqueFindings,
+  formatFinding,
+  findingToJson,
+  type FindingJson,
+} from "../../common/finding";
 import { rankCauses, rankPromotionCauses } from "../../inspect/diagnosis/rootCauses";
 import { diagnoseNotInstalled } from "../../inspect/diagnosis/missingAgent";
 import { isRunningCorrectly, diagnoseOnOfflineNode, onlineLocationsOf } from "../../inspect/diagnosis/locations";
@@ -49,7 +49,7 @@ import { diagnoseGatedSide } from "../../mail/diagnosis/splitCluster";
 import { mailFlowToJson, noDeliveryFacts, summarizeMail, type MailFlow } from "../../mail/diagnosis/mailFlow";
 
 /** The state of one resource, and the causes of that state. */
-export interface Answer<Cause = Diagnostic> {
+export interface Answer<Cause = MailDiagnostic> {
   readonly id: string;
   /** "primitive", "group", "clone", ... */
   readonly kind: string;
@@ -72,7 +72,7 @@ export interface Answer<Cause = Diagnostic> {
 }
 
 /** The result of `explain`. By default the type describes the output of `explain --json`. */
-export interface Answers<Cause = DiagnosticJson> {
+export interface Answers<Cause = FindingJson> {
   /** Whether each Postfix resource takes mail, and whether that leaves. */
   readonly mail: readonly MailFlow<Cause>[];
   readonly answers: readonly Answer<Cause>[];
@@ -88,20 +88,20 @@ export interface Answers<Cause = DiagnosticJson> {
 }
 
 /** The result of `explain` with full diagnostics. `JSON.stringify` turns it into the output of `explain --json`. */
-export interface Explanation extends Answers<Diagnostic> {
+export interface Explanation extends Answers<MailDiagnostic> {
   toJSON(): Answers;
 }
 
-function answersToJson(result: Answers<Diagnostic>): Answers {
+function answersToJson(result: Answers<MailDiagnostic>): Answers {
   return {
     ...result,
     mail: result.mail.map(mailFlowToJson),
     answers: result.answers.map((answer) => ({
       ...answer,
-      causes: answer.causes.map(diagnosticToJson),
-      elsewhere: answer.elsewhere.map(({ node, why }) => ({ node, why: why.map(diagnosticToJson) })),
+      causes: answer.causes.map(findingToJson),
+      elsewhere: answer.elsewhere.map(({ node, why }) => ({ node, why: why.map(findingToJson) })),
     })),
-    remarks: result.remarks.map(diagnosticToJson),
+    remarks: result.remarks.map(findingToJson),
   };
 }
 
@@ -149,7 +149,7 @@ export function explainResources(
   requested: readonly string[] = [],
   smtp: readonly SmtpProbe[] = [],
   unmanaged: readonly UnmanagedService[] = [],
-  nodeRemarks: readonly Diagnostic[] = [],
+  nodeRemarks: readonly MailDiagnostic[] = [],
   standbys: readonly SmtpProbe[] = [],
   delivery = noDeliveryFacts(),
 ): Explanation {
@@ -182,7 +182,7 @@ export function explainResources(
       : [...idleNodeRemarks(inspection), ...orphanRemarks(inspection), ...leftoverBanRemarks(inspection, answers)]),
     ...pastFailureRemarks(inspection, running),
   ];
-  const advised = uniqueDiagnostics(withSafeAdvice(inspection, remarks), findingKey);
+  const advised = uniqueFindings(withSafeAdvice(inspection, remarks), findingKey);
   const result = {
     mail: summarizeMail(inspection, smtp, delivery, advised),
     answers: tested,
@@ -196,7 +196,7 @@ export function explainResources(
 }
 
 /** Puts a missing corosync address before the loss of quorum that it has caused. */
-function withAddressCause(answer: Answer, nodeRemarks: readonly Diagnostic[]): Answer {
+function withAddressCause(answer: Answer, nodeRemarks: readonly MailDiagnostic[]): Answer {
   if (!answer.causes.some(({ code }) => code === "no-quorum")) return answer;
   return { ...answer, causes: [...nodeRemarks.filter(({ code }) => code === "lacking-address"), ...answer.causes] };
 }
@@ -209,7 +209,7 @@ export function withTestResults(
   inspection: ClusterInspection,
   answer: Answer,
   smtp: readonly SmtpProbe[],
-  nodeRemarks: readonly Diagnostic[],
+  nodeRemarks: readonly MailDiagnostic[],
 ): Answer {
   const parts = runnablePartsOf(inspection.evidence, answer.id);
   const faults = [
@@ -233,12 +233,12 @@ export function withTestResults(
 }
 
 /** Returns the remarks that affect the running resources as a whole, such as maintenance mode or missing fencing. */
-function clusterRemarks({ status, cib, evidence }: ClusterInspection, running: readonly string[]): Diagnostic[] {
+function clusterRemarks({ status, cib, evidence }: ClusterInspection, running: readonly string[]): MailDiagnostic[] {
   const { holds, cluster } = collectFindings(status, cib, running, evidence);
   return [...holds, ...cluster];
 }
 
-function idleNodeRemarks({ evidence }: ClusterInspection): Diagnostic[] {
+function idleNodeRemarks({ evidence }: ClusterInspection): MailDiagnostic[] {
   return evidence.simulated.nodes.flatMap(({ name }) => diagnoseIdleNode(evidence, name));
 }
 
@@ -246,7 +246,7 @@ function idleNodeRemarks({ evidence }: ClusterInspection): Diagnostic[] {
  * Reports the bans that "pcs resource ban" or "pcs resource move" has left on running resources. Such a ban costs a
  * clone an instance, and any other resource a failover target.
  */
-function leftoverBanRemarks({ evidence }: ClusterInspection, answers: readonly Answer[]): Diagnostic[] {
+function leftoverBanRemarks({ evidence }: ClusterInspection, answers: readonly Answer[]): MailDiagnostic[] {
   const isCloned = (id: string): boolean => isCloneOrBundle(evidence.placement.objects.get(id)!);
   return answers
     .filter(({ state }) => state === "runs")
@@ -278,7 +278,7 @@ function leftoverBanRemarks({ evidence }: ClusterInspection, answers: readonly A
  * Reports resources that are still active although they were removed from the configuration, because their stop failed
  * or an operator has told Pacemaker to leave them running.
  */
-function orphanRemarks({ status, evidence }: ClusterInspection): Diagnostic[] {
+function orphanRemarks({ status, evidence }: ClusterInspection): MailDiagnostic[] {
   return [...status.resources.values()]
     .filter(
       (resource) =>
@@ -302,7 +302,7 @@ function orphanRemarks({ status, evidence }: ClusterInspection): Diagnostic[] {
 /**
  * Reports the recorded failures of resources that run again. Until a cleanup, a failure may keep a resource off a node.
  */
-function pastFailureRemarks(inspection: ClusterInspection, running: readonly string[]): Diagnostic[] {
+function pastFailureRemarks(inspection: ClusterInspection, running: readonly string[]): MailDiagnostic[] {
   const { status, cib, evidence } = inspection;
   return listedFailuresOf(inspection, running).map((failure) => {
     const { resource, node } = failure;
@@ -330,7 +330,7 @@ function pastFailureRemarks(inspection: ClusterInspection, running: readonly str
     return {
       ...diagnostic,
       code: "past-failure",
-      text: `${time}${formatDiagnostic(diagnostic)}; ${runsAgain(node) ? `it is running again${failbackWarning}` : "it is not running there now"}`,
+      text: `${time}${formatFinding(diagnostic)}; ${runsAgain(node) ? `it is running again${failbackWarning}` : "it is not running there now"}`,
       remedy: clearHistoryRemedy(evidence.placement, "cleanup", resource, ""),
     };
   });
@@ -384,7 +384,7 @@ export function explainResource(inspection: ClusterInspection, id: string, isReq
     ...common,
     causes: withSafeAdvice(inspection, causes),
     evidence: [
-      ...withSafeAdvice(inspection, observations).map(formatDiagnostic),
+      ...withSafeAdvice(inspection, observations).map(formatFinding),
       ...describeRecentEvents(inspection, wrong),
     ],
     elsewhere: [],

@@ -1,7 +1,8 @@
 /** Decides the result of `explain --check`, by the convention of the Monitoring Plugins. */
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
 import { failedStopDiagnostic, findFailedUnitStops } from "../../inspect/diagnosis/causes/failedStop";
-import { formatDiagnostic, formatSummary, type DiagnosticCode } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnosticCode } from "../../mail/diagnosis/diagnostic";
+import { formatFinding, formatSummary } from "../../common/finding";
 import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import {
   collectSmtpRemarks,
@@ -160,19 +161,19 @@ function describeBlock({ status }: ClusterInspection, id: string): string[] {
   const resource = status.resources.get(id);
   if (!resource?.blocked) return [];
   const stops = findFailedUnitStops(status, id);
-  if (stops.length > 0) return stops.map(failedStopDiagnostic).map(formatDiagnostic);
+  if (stops.length > 0) return stops.map(failedStopDiagnostic).map(formatFinding);
   const nodes = (resource.instances ?? [resource]).flatMap((one) => (one.blocked ? one.nodes : []));
   return [`${id} is blocked on ${joinWithAnd(nodes)}`];
 }
 
 /** Each text has its command, because the line is all that a monitoring system shows. */
-function describeRemarks({ answers, remarks }: Explanation, ...codes: DiagnosticCode[]): string[] {
+function describeRemarks({ answers, remarks }: Explanation, ...codes: MailDiagnosticCode[]): string[] {
   const findings = [...answers.flatMap(({ causes }) => causes), ...remarks];
-  return codes.flatMap((wanted) => findings.filter(({ code }) => code === wanted)).map(formatDiagnostic);
+  return codes.flatMap((wanted) => findings.filter(({ code }) => code === wanted)).map(formatFinding);
 }
 
 /** Describes remarks without the commands that `explain` lists below them. */
-function describeSummaries({ remarks }: Explanation, ...codes: DiagnosticCode[]): string[] {
+function describeSummaries({ remarks }: Explanation, ...codes: MailDiagnosticCode[]): string[] {
   return codes.flatMap((wanted) => remarks.filter(({ code }) => code === wanted)).map((one) => formatSummary(one));
 }
 

@@ -6,7 +6,7 @@ import { readVotes } from "../../pacemaker/nodes/votes";
 import { simulate } from "../../pacemaker/cib/simulate";
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
 import { diagnoseOtherNodes } from "../../inspect/diagnosis/causes/otherNodes";
-import { formatSummary } from "../../inspect/diagnosis/diagnostic";
+import { formatSummary } from "../../common/finding";
 import type { ClusterInspection, LiveInspection } from "../../inspect/diagnosis/inspectCluster";
 import { describeSymptom } from "../../mail/diagnosis/smtp";
 import { withBans, withNodesInStandby } from "../../pacemaker/model/hypotheticalCluster";

@@ -1,7 +1,8 @@
 /** Formats the result of `explain` for a terminal. */
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
 import type { Answer, Explanation } from "./answer";
-import { diagnosticKey, uniqueDiagnostics, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "../../mail/diagnosis/diagnostic";
+import { keyWithCommands, uniqueFindings } from "../../common/finding";
 import {
   formatHelpers,
   isAmongHelpers,
@@ -36,8 +37,8 @@ export function formatExplanation(
     ...formatHelpers(helpers, "Helpers running: "),
   ];
   const common = groupSharedCauses(notRunning);
-  const commonKeys = new Set(common.flatMap(({ causes }) => causes.map(diagnosticKey)));
-  const isCommon = (cause: Diagnostic): boolean => commonKeys.has(diagnosticKey(cause));
+  const commonKeys = new Set(common.flatMap(({ causes }) => causes.map(keyWithCommands)));
+  const isCommon = (cause: MailDiagnostic): boolean => commonKeys.has(keyWithCommands(cause));
   return [
     ...formatMail(mail, (finding) => wrapDiagnostic(finding, "  - ")),
     ...(mail.length + notRunning.length === 0 ? formatLostNodes(remarks) : []),
@@ -66,7 +67,7 @@ export function formatExplanation(
 }
 
 /** Names the offline nodes, so that the report of a cluster without Postfix does not begin as if all were well. */
-function formatLostNodes(remarks: readonly Diagnostic[]): string[] {
+function formatLostNodes(remarks: readonly MailDiagnostic[]): string[] {
   const lost = remarks.filter(({ code }) => code === "node-offline" || code === "node-unclean");
   const nodes = [...new Set(lost.map(({ subject }) => subject))];
   return nodes.length > 0
@@ -93,7 +94,7 @@ function formatUnexplained(notRunning: readonly Answer[]): string[] {
 /** Causes that several resources have in common. */
 interface SharedCauses {
   readonly ids: readonly string[];
-  readonly causes: readonly Diagnostic[];
+  readonly causes: readonly MailDiagnostic[];
   /** Whether all of these resources are completely stopped. */
   readonly areStopped: boolean;
 }
@@ -101,9 +102,9 @@ interface SharedCauses {
 /** Groups the causes that affect several resources, such as lost quorum, so that each is printed only once. */
 function groupSharedCauses(notRunning: readonly Answer[]): SharedCauses[] {
   const groups = new Map<string, SharedCauses>();
-  const keyed = notRunning.map((answer) => ({ answer, keys: new Set(answer.causes.map(diagnosticKey)) }));
-  for (const cause of uniqueDiagnostics(notRunning.flatMap(({ causes }) => causes))) {
-    const key = diagnosticKey(cause);
+  const keyed = notRunning.map((answer) => ({ answer, keys: new Set(answer.causes.map(keyWithCommands)) }));
+  for (const cause of uniqueFindings(notRunning.flatMap(({ causes }) => causes))) {
+    const key = keyWithCommands(cause);
     const answers = keyed.filter(({ keys }) => keys.has(key)).map(({ answer }) => answer);
     if (answers.length < 2) continue;
     const ids = answers.map(({ id }) => id);

@@ -1,17 +1,18 @@
 /** Formats what `explain` and `status` both print: findings, mail and helpers, for a terminal of 80 columns. */
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
-import { findingKey, formatSummary, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "../../mail/diagnosis/diagnostic";
+import { findingKey, formatSummary } from "../../common/finding";
 import type { AddressIntake, MailFlow } from "../../mail/diagnosis/mailFlow";
 import { countQueuedMessages, describeAge } from "../../mail/queues/model/queues";
 import { hotStandbyCloneId } from "../../pacemaker/model/hotStandby";
 
 /** Returns the paragraphs with which a report begins, one for each Postfix resource. Each ends with an empty line. */
-export function formatMail(flows: readonly MailFlow[], formatFinding: (finding: Diagnostic) => string[]): string[] {
+export function formatMail(flows: readonly MailFlow[], format: (finding: MailDiagnostic) => string[]): string[] {
   const wrap = (text: string): string[] => wrapText(text, "", "  ");
   return flows.flatMap((flow) => [
     ...(flows.length > 1 ? [`${flow.service}:`] : []),
     ...[...flow.addresses.map(describeIntake), ...describeDelivery(flow)].flatMap(wrap),
-    ...flow.findings.flatMap(formatFinding),
+    ...flow.findings.flatMap(format),
     ...describeOfflineQueues(flow).flatMap(wrap),
     ...wrapText(describeQueues(flow), "Mail queues: "),
     "",
@@ -19,7 +20,7 @@ export function formatMail(flows: readonly MailFlow[], formatFinding: (finding: 
 }
 
 /** Returns the remarks that `formatMail` does not show. */
-export function withoutMailFindings(remarks: readonly Diagnostic[], flows: readonly MailFlow[]): Diagnostic[] {
+export function withoutMailFindings(remarks: readonly MailDiagnostic[], flows: readonly MailFlow[]): MailDiagnostic[] {
   const shown = new Set(flows.flatMap(({ findings }) => findings.map(findingKey)));
   return remarks.filter((remark) => !shown.has(findingKey(remark)));
 }
@@ -101,7 +102,11 @@ export function wrapText(text: string, prefix: string, indent = " ".repeat(prefi
 /**
  * Wraps a diagnostic, and lists its commands below it. Each command is one unwrapped line, so that it can be copied.
  */
-export function wrapDiagnostic(diagnostic: Diagnostic, prefix: string, indent = " ".repeat(prefix.length)): string[] {
+export function wrapDiagnostic(
+  diagnostic: MailDiagnostic,
+  prefix: string,
+  indent = " ".repeat(prefix.length),
+): string[] {
   const { remedy } = diagnostic;
   const commands = remedy && !remedy.isInline ? remedy.commands : [];
   return [

@@ -5,7 +5,7 @@ import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import { isCloneOrBundle } from "../../pacemaker/model/inherited";
 import { explainResources, type Answer } from "../explain/answer";
 import { onlineLocationsOf } from "../../inspect/diagnosis/locations";
-import { formatSummary } from "../../inspect/diagnosis/diagnostic";
+import { formatSummary } from "../../common/finding";
 
 export interface NodeColumn extends Pick<Box, "x" | "width"> {
   /** The name of the node. Undefined for the column of resources that run nowhere. */

@@ -6,7 +6,7 @@ import { PacemakerError } from "../../common/errors";
 import { joinWithAnd, placementSubjectsOf } from "../../inspect/diagnosis/causes/evidence";
 import { bannedNodes, nodesNotOptedIn } from "../../inspect/diagnosis/causes/location";
 import { diagnoseIdleNode } from "../../inspect/diagnosis/causes/otherNodes";
-import { formatDiagnostic } from "../../inspect/diagnosis/diagnostic";
+import { formatFinding } from "../../common/finding";
 import { inspectCluster, type LiveInspection } from "../../inspect/diagnosis/inspectCluster";
 import { isPackageAgent } from "../../pacemaker/model/healthCheck";
 import { missingVoteRemedy } from "../../pacemaker/model/votes";
@@ -126,7 +126,7 @@ async function lookIfReady(
   const inspection = await inspectCluster(session);
   const { cib, status, view, evidence } = inspection;
   if (!listAvailableNodes(inspection).includes(node))
-    return { obstacle: withCauses(`${node} is not available`, diagnoseIdleNode(evidence, node).map(formatDiagnostic)) };
+    return { obstacle: withCauses(`${node} is not available`, diagnoseIdleNode(evidence, node).map(formatFinding)) };
   const agents = [...cib.primitives.values()].filter(isPackageAgent).map(({ id }) => id);
   const activity = await describeActivity(session, status, [...listNeededIds(inspection), ...agents]);
   if (activity !== undefined) return { obstacle: activity };
@@ -166,6 +166,6 @@ async function findTakeoverObstacle(
   const active = stableNodesOf(status, ids[0]!).filter((name) => name !== node);
   const [unplaced] = await findUnplaced(session, ids, active, { ids: ids.slice(0, 1), nodes: others });
   if (unplaced === undefined) return undefined;
-  const causes = diagnoseExclusions(inspection, unplaced, [node]).map(formatDiagnostic);
+  const causes = diagnoseExclusions(inspection, unplaced, [node]).map(formatFinding);
   return withCauses(`Pacemaker would not run ${unplaced} there`, causes);
 }

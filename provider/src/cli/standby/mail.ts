@@ -1,6 +1,7 @@
 /** Finds out where mail is taken, and which nodes would not take it. */
 import type { ClusterReader } from "../../pacemaker/cib/cibReader";
-import { formatDiagnostic, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "../../mail/diagnosis/diagnostic";
+import { formatFinding } from "../../common/finding";
 import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import { diagnoseNextHops } from "../../mail/diagnosis/nextHops";
 import { diagnoseOutdatedNodes, readFileRevisions } from "../../mail/diagnosis/outdatedNodes";
@@ -59,11 +60,11 @@ export async function testActiveNodes(
   };
 }
 
-const toUnfitness = (nodes: readonly string[], diagnostics: readonly Diagnostic[]): Unfitness[] =>
+const toUnfitness = (nodes: readonly string[], diagnostics: readonly MailDiagnostic[]): Unfitness[] =>
   diagnostics.flatMap((diagnostic) =>
     nodes
       .filter((node) => diagnostic.nodes?.includes(node))
-      .map((node) => ({ node, text: formatDiagnostic(diagnostic), needsUpdate: diagnostic.code === "outdated-files" })),
+      .map((node) => ({ node, text: formatFinding(diagnostic), needsUpdate: diagnostic.code === "outdated-files" })),
   );
 
 /** Finds what would keep the stack from starting on the nodes, or from taking mail there. They may be in standby. */

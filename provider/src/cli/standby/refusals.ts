@@ -3,7 +3,7 @@ import type { ClusterReader } from "../../pacemaker/cib/cibReader";
 import { PacemakerError } from "../../common/errors";
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
 import { diagnoseIdleNode } from "../../inspect/diagnosis/causes/otherNodes";
-import { formatSummary } from "../../inspect/diagnosis/diagnostic";
+import { formatSummary } from "../../common/finding";
 import { findOperatorHold } from "../../inspect/diagnosis/explain";
 import type { LiveInspection } from "../../inspect/diagnosis/inspectCluster";
 import { isFencingDevice } from "../../pacemaker/model/cib";

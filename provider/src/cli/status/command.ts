@@ -13,7 +13,7 @@ import { buildStatusReport, type StatusReport } from "./status";
 import { toQueueCounts } from "../../mail/queues/model/queues";
 import { locateSpool } from "../../mail/spool/model/locate";
 import { diagnoseDeliveries } from "../../mail/diagnosis/delivery";
-import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "../../mail/diagnosis/diagnostic";
 import { inspectMembership } from "../../inspect/diagnosis/membership";
 import { usableNodes } from "../../inspect/diagnosis/causes/evidence";
 import type { DeliveryFacts } from "../../mail/diagnosis/mailFlow";
@@ -109,7 +109,7 @@ export function createStatusReader(
   const readDrift = createDriftReader(session, firstQueries);
   const smtpCache = createCache<[SmtpProbe[], SmtpProbe[]]>(probeCacheMs);
   const queueCache = createCache<QueueFacts>(queueCacheMs);
-  const networkCache = createCache<Diagnostic[]>(queueCacheMs);
+  const networkCache = createCache<MailDiagnostic[]>(queueCacheMs);
   return async () => {
     const inspection = await inspectCluster(session);
     const targets = findServedTargets(inspection);
@@ -171,7 +171,7 @@ async function readQueueFacts(session: ClusterSession, inspection: ClusterInspec
 }
 
 /** `status` tries no next hop itself, and reports the health check's last trials. */
-function diagnosePublishedHops({ cib, evidence }: ClusterInspection, services: readonly string[]): Diagnostic[] {
+function diagnosePublishedHops({ cib, evidence }: ClusterInspection, services: readonly string[]): MailDiagnostic[] {
   const byNode = new Map(usableNodes(evidence).map((node) => [node, undefined]));
   return services.flatMap((service) =>
     diagnoseNextHops(withPublishedTrials(cib, evidence.placement, { service, byNode })),

@@ -2,11 +2,16 @@
 import { activeNodesOf } from "../../inspect/diagnosis/causes/evidence";
 import { findPreferences } from "../../inspect/diagnosis/causes/location";
 import { diagnoseIdleNode } from "../../inspect/diagnosis/causes/otherNodes";
-import { listedFailuresOf, pastOperationsOf, oldestOperationTime, type ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
+import {
+  listedFailuresOf,
+  pastOperationsOf,
+  oldestOperationTime,
+  type ClusterInspection,
+} from "../../inspect/diagnosis/inspectCluster";
 import type { PastOperation } from "../../pacemaker/model/history";
 import { isCloneOrBundle } from "../../pacemaker/model/inherited";
 import { resourceAndAncestors, primitivesIn } from "../../pacemaker/model/placement";
-import { formatSummary } from "../../inspect/diagnosis/diagnostic";
+import { formatSummary } from "../../common/finding";
 import { readHealthVerdicts } from "../../mail/diagnosis/smtp";
 import { isStackAgent } from "../../pacemaker/model/stackAgents";
 

@@ -8,7 +8,8 @@ import { withSafeAdvice } from "../../inspect/diagnosis/safeAdvice";
 import type { Queue } from "../../mail/queues/model/queues";
 import type { SpoolLocation } from "../../mail/spool/model/locate";
 import type { Drift } from "./drift";
-import { diagnosticToJson, findingKey, formatSummary, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "../../mail/diagnosis/diagnostic";
+import { findingKey, formatSummary, findingToJson } from "../../common/finding";
 import { explainResources, explainResource, withTestResults, type Answer } from "../explain/answer";
 import { findFailovers, type Failover } from "./failovers";
 import { mailFlowToJson, noDeliveryFacts, type MailFlow } from "../../mail/diagnosis/mailFlow";
@@ -27,14 +28,14 @@ export interface StatusReport {
   readonly nodes: readonly {
     readonly name: string;
     /** Why the node cannot run resources. Empty if it can. */
-    readonly idle: readonly Diagnostic[];
+    readonly idle: readonly MailDiagnostic[];
   }[];
   readonly resources: readonly ResourceRow[];
   /** The ids of the package's own agents that are well. */
   readonly helpers: readonly string[];
   readonly failovers: readonly Failover[];
   /** Findings that are worth knowing even if every resource runs. */
-  readonly remarks: readonly Diagnostic[];
+  readonly remarks: readonly MailDiagnostic[];
   /** The results of the intake test at the address of each running Postfix stack. */
   readonly smtp: readonly SmtpProbe[];
   /** The results of the same test on the other nodes. */
@@ -64,7 +65,7 @@ export interface ResourceRow {
   readonly address?: string;
   readonly agent?: string;
   /** The most likely cause, if the resource is not running. */
-  readonly why?: Diagnostic;
+  readonly why?: MailDiagnostic;
 }
 
 /** Builds the status report. `JSON.stringify` turns it into the output of `status --json`. */
@@ -76,7 +77,7 @@ export function buildStatusReport(
     ...extras
   }: Partial<Pick<StatusReport, "queues" | "spool" | "replicas" | "drift" | "smtp" | "standbys">> = {},
   unmanaged: readonly UnmanagedService[] = [],
-  nodeRemarks: readonly Diagnostic[] = [],
+  nodeRemarks: readonly MailDiagnostic[] = [],
   delivery = noDeliveryFacts(),
 ): StatusReport & { toJSON(): object } {
   const { evidence, status, from } = inspection;
@@ -114,7 +115,7 @@ function reportToJson(report: StatusReport): object {
     mail: report.mail.map(mailFlowToJson),
     nodes: report.nodes.map(({ name, idle }) => ({ name, idle: idle.map((cause) => formatSummary(cause)) })),
     resources: report.resources.map((row) => (row.why ? { ...row, why: formatSummary(row.why) } : row)),
-    remarks: report.remarks.map(diagnosticToJson),
+    remarks: report.remarks.map(findingToJson),
   };
 }
 
@@ -122,7 +123,7 @@ function reportToJson(report: StatusReport): object {
 function buildRows(
   inspection: ClusterInspection,
   smtp: readonly SmtpProbe[],
-  nodeRemarks: readonly Diagnostic[],
+  nodeRemarks: readonly MailDiagnostic[],
   id: string,
   depth: number,
 ): ResourceRow[] {

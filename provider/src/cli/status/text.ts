@@ -13,7 +13,7 @@ import type { Drift } from "./drift";
 import type { ResourceRow, StatusReport } from "./status";
 import { formatTimestamp } from "../format/time";
 import { describeReplicas } from "../../mail/diagnosis/spool";
-import { formatSummary } from "../../inspect/diagnosis/diagnostic";
+import { formatSummary } from "../../common/finding";
 import { packageAgent } from "../../pacemaker/model/healthCheck";
 
 /** The number of recent failovers that are shown. */

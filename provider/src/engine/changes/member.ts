@@ -10,7 +10,7 @@ import {
   findFailedUnitStops,
   type FailedUnitStop,
 } from "../../inspect/diagnosis/causes/failedStop";
-import { formatDiagnostic } from "../../inspect/diagnosis/diagnostic";
+import { formatFinding } from "../../common/finding";
 import type { Cib } from "../../pacemaker/model/cib";
 import { hasStagedMark } from "../../pacemaker/marks/staged";
 import { movingMark } from "../../pacemaker/model/markNames";
@@ -175,7 +175,7 @@ async function assertStopHasEnded(session: NodeClient, stop: FailedUnitStop): Pr
     reads: true,
   });
   if (state?.stdout.includes("ActiveState=deactivating"))
-    throw new PacemakerError("cluster", `${formatDiagnostic(failedStopDiagnostic(stop))}, and run this again.`);
+    throw new PacemakerError("cluster", `${formatFinding(failedStopDiagnostic(stop))}, and run this again.`);
 }
 
 /** Returns the resources that are both failed and blocked, as they are after a failed stop. */

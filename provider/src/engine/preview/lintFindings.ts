@@ -6,7 +6,8 @@ import { withTimeoutFallback } from "../../common/deferred";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { addressInUseRule, createLintEvidence, parsePromisedOutage } from "../../inspect/lint/evidence";
 import { addressInUseProblem } from "../../inspect/lint/rules/nodes";
-import { runLintRules, lintRules, type Finding } from "../../inspect/lint";
+import { runLintRules, lintRules } from "../../inspect/lint";
+import type { Finding } from "../../common/finding";
 import type { ClusterSession } from "../session/clusterSession";
 import type { ManifestExcerpt } from "../manifest/codec";
 import { PreviewState } from "./previewState";
@@ -40,7 +41,7 @@ export async function reportLintFindings(session: ClusterSession, resourceId: st
   const findings = await session.stateOf(PreviewState).lintFindings(() => lintCluster(session));
   for (const [index, finding] of findings.entries())
     // Pulumi diffs a resource again if it depends on a replaced one.
-    if (finding.object === resourceId && session.reporter.isFirst("finding", String(index)))
+    if (finding.subject === resourceId && session.reporter.isFirst("finding", String(index)))
       session.reporter.finding(finding);
 }
 
@@ -59,7 +60,7 @@ export async function reportAddressesInUse(
     () => [],
   );
   for (const ip of taken)
-    session.reporter.finding({ name: addressInUseRule, ...addressInUseProblem(addresses.get(ip)!, ip) });
+    session.reporter.finding({ code: addressInUseRule, ...addressInUseProblem(addresses.get(ip)!, ip) });
 }
 
 /** Observes the cluster. Returns undefined if it does not answer in time. */

@@ -1,7 +1,7 @@
 /** The state that the code in preview/ keeps for one cluster session. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Observation } from "../../pacemaker/cib/observation";
-import type { Finding } from "../../inspect/lint";
+import type { Finding } from "../../common/finding";
 import type { PendingChange } from "./pendingChange";
 import type { SchedulerResult } from "./shadow/state";
 

@@ -6,7 +6,7 @@ import type { ShadowCluster } from "./shadow/cluster";
 import { collectEvidence } from "../../inspect/diagnosis/collectEvidence";
 import { parseCib, type Cib } from "../../pacemaker/model/cib";
 import { diagnoseNotStarted } from "../../inspect/diagnosis/explain";
-import { formatDiagnostic } from "../../inspect/diagnosis/diagnostic";
+import { formatFinding } from "../../common/finding";
 import { attributeDampeningMs } from "../waits/dampening";
 import { splitStatusSection } from "../../pacemaker/model/resourceHistory";
 
@@ -80,7 +80,7 @@ export async function explainStoppedResources(
   const cib = parseCib(text);
   const isReported = (id: string): boolean => !waitsForPing(cib, text, id);
   return new Map(
-    ids.filter(isReported).map((id) => [id, diagnoseNotStarted(status, cib, [id], evidence).map(formatDiagnostic)]),
+    ids.filter(isReported).map((id) => [id, diagnoseNotStarted(status, cib, [id], evidence).map(formatFinding)]),
   );
 }
 

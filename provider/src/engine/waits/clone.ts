@@ -13,7 +13,7 @@ import { reportIfKeptStopped } from "./keptStopped";
 import { newStartFailures } from "./startFailures";
 import { startTimeoutSeconds } from "./start";
 import { waitFor, type WaitOptions } from "./wait";
-import { formatDiagnostics } from "../../inspect/diagnosis/diagnostic";
+import { formatFindings } from "../../common/finding";
 import { isFalse, notConfiguredExitCode, parsePlacement } from "../../pacemaker/model/placement";
 
 /** The nodes that run an instance of a clone, and the nodes whose instance is promoted. */
@@ -141,7 +141,7 @@ export async function waitForClone(
   if (failedNodes.size > 0 && instances.nodes.length < cloneMax)
     throw new PacemakerError(
       "cluster",
-      `${id} runs on ${instances.nodes.join(", ")}, but failed to start on ${[...failedNodes].join(", ")}:\n${formatDiagnostics(await explain(current))}\n` +
+      `${id} runs on ${instances.nodes.join(", ")}, but failed to start on ${[...failedNodes].join(", ")}:\n${formatFindings(await explain(current))}\n` +
         `Fix the cause and run this again; the next run cleans up the recorded failures.`,
     );
   return instances;

@@ -14,7 +14,7 @@ import { tolerateStartIfHeld, warnIfHeld } from "./operatorHold";
 import { waitForGroupMember, findCommonStartedNode, startTimeoutSeconds, type StartedResources } from "./start";
 import { waitFor } from "./wait";
 import type { ClusterSession } from "../session/clusterSession";
-import { formatDiagnostics } from "../../inspect/diagnosis/diagnostic";
+import { formatFindings } from "../../common/finding";
 
 /** The resource ids of a service in hot standby, and of the addresses that are colocated with it, if any. */
 export interface HotStandbyResources {
@@ -95,7 +95,7 @@ export async function waitForHotStandby(
     if (missingNodes.length > 0 && session.reporter.isFirst("missing instances", service, ...missingNodes))
       session.reporter.warn(
         label,
-        `${service} does not run on ${missingNodes.join(", ")}, so the address cannot move there:\n${formatDiagnostics(await explain(status))}`,
+        `${service} does not run on ${missingNodes.join(", ")}, so the address cannot move there:\n${formatFindings(await explain(status))}`,
       );
     return started;
   }

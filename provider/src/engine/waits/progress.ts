@@ -1,5 +1,6 @@
 /** Describes what a long wait is still waiting for, in its progress line. */
-import { type Diagnostic, formatDiagnostic } from "../../inspect/diagnosis/diagnostic";
+import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import { formatFinding } from "../../common/finding";
 import type { ClusterStatus } from "../../pacemaker/model/status";
 
 /** The maximum number of resources that one progress line names. */
@@ -15,14 +16,14 @@ export function describeProgress(
   isResourceReady?: (status: ClusterStatus, id: string) => boolean,
 ): string {
   const states = diagnostics.filter(({ code }) => code === "stopped" || code === "resource-state");
-  if (states.length === 0) return diagnostics[0] ? formatDiagnostic(diagnostics[0]) : "";
+  if (states.length === 0) return diagnostics[0] ? formatFinding(diagnostics[0]) : "";
   const unready = states.filter(({ subject }) => !isResourceReady?.(status, subject));
   const listed = unready.length > 0 ? unready : states;
   const phrases = listed.slice(0, maxListedResources).map((state) => {
     const { role, pending } = status.resources.get(state.subject) ?? {};
     // A resource whose first monitor is still pending already has the role Started.
     const note = pending !== undefined && pending !== role ? ` (pending: ${pending})` : "";
-    return formatDiagnostic(state) + note;
+    return formatFinding(state) + note;
   });
   if (listed.length > phrases.length) phrases.push(`and ${listed.length - phrases.length} more`);
   return phrases.join("; ");

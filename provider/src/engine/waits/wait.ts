@@ -6,7 +6,8 @@ import { hasOperationInProgress, withoutPendingMonitors, type ClusterStatus } fr
 import { isDcIdle, observeScheduledActions, scheduledActionsFor } from "../../pacemaker/cib/schedulerReader";
 import { observeStatus, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { isNodeLostError, type NodeClient } from "../../pacemaker/nodes/nodeSet";
-import { type Diagnostic, formatDiagnostics } from "../../inspect/diagnosis/diagnostic";
+import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import { formatFindings } from "../../common/finding";
 import { poll, pollNeverEnds } from "../../common/poll";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import { describeProgress } from "./progress";
@@ -102,7 +103,7 @@ export async function waitFor<Result>(session: ClusterReader, wait: WaitOptions<
       }
       throw new PacemakerError(
         "timeout",
-        `waited for ${wait.description}, but timed out after ${wait.timeoutSeconds} s:\n${formatDiagnostics(await wait.explain(status))}\n` +
+        `waited for ${wait.description}, but timed out after ${wait.timeoutSeconds} s:\n${formatFindings(await wait.explain(status))}\n` +
           `Fix the cause and run this again. ${timeoutAdvice}`,
       );
     }
@@ -142,7 +143,7 @@ export async function waitFor<Result>(session: ClusterReader, wait: WaitOptions<
           }
           throw new PacemakerError(
             "cluster",
-            `waited for ${wait.description}, but the cluster has stopped trying:\n${formatDiagnostics(await wait.explain(status))}\n` +
+            `waited for ${wait.description}, but the cluster has stopped trying:\n${formatFindings(await wait.explain(status))}\n` +
               `Fix the cause and run this again; the next run cleans up the recorded failures.`,
           );
         }

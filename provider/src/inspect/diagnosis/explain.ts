@@ -17,14 +17,8 @@ import {
   unmanagedDiagnostic,
 } from "./causes/settings";
 import { deleteLocationsRemedy } from "./causes/location";
-import {
-  commandRemedy,
-  formatDiagnostics,
-  inlineRemedy,
-  subjectIs,
-  uniqueDiagnostics,
-  type Diagnostic,
-} from "./diagnostic";
+import type { Diagnostic } from "./diagnostic";
+import { subjectIs, commandRemedy, inlineRemedy, uniqueFindings, formatFindings } from "../../common/finding";
 
 /** The diagnostics for resources that are not started, by category. */
 export interface Findings {
@@ -84,7 +78,7 @@ export function diagnoseNotStarted(...args: Parameters<typeof collectFindings>):
 
 /** Returns the result of `diagnoseNotStarted` as a bulleted list for an error or a warning. */
 export function explainNotStarted(...args: Parameters<typeof collectFindings>): string {
-  return formatDiagnostics(diagnoseNotStarted(...args));
+  return formatFindings(diagnoseNotStarted(...args));
 }
 
 /** An operator's setting that keeps Pacemaker from starting and stopping resources: maintenance mode or unmanaged. */
@@ -217,7 +211,7 @@ function diagnoseAllHolds(
   );
   return others.length === resources.length
     ? [hold]
-    : uniqueDiagnostics([hold, ...diagnoseAllHolds(status, cib, others, configuration)]);
+    : uniqueFindings([hold, ...diagnoseAllHolds(status, cib, others, configuration)]);
 }
 
 /** Diagnoses why resources have not stopped: the state and the failures of each, followed by any holds. */
@@ -229,7 +223,7 @@ export function diagnoseNotStopped(status: ClusterStatus, cib: Cib, resources: r
 
 /** Returns the result of `diagnoseNotStopped` as a bulleted list for an error or a warning. */
 export function explainNotStopped(...args: Parameters<typeof diagnoseNotStopped>): string {
-  return formatDiagnostics(diagnoseNotStopped(...args));
+  return formatFindings(diagnoseNotStopped(...args));
 }
 
 /** Reports the role, the nodes and the flags of a resource, as crm_mon shows them. */

@@ -17,7 +17,8 @@ import { findResourcesThatNeedFencing } from "../../pacemaker/model/startupFenci
 import { levelsOf } from "../../pacemaker/plan/stonithLevel";
 import { joinWithAnd } from "./causes/evidence";
 import { diagnoseUnusableNodes } from "./causes/notStarted";
-import { commandRemedy, inlineRemedy, type Diagnostic, type Remedy } from "./diagnostic";
+import type { Diagnostic } from "./diagnostic";
+import { commandRemedy, inlineRemedy, type Remedy } from "../../common/finding";
 import type { ClusterInspection } from "./inspectCluster";
 
 /** The default of `stonith-max-attempts`. */

@@ -5,7 +5,8 @@ import { PacemakerError } from "../../common/errors";
 import { isGated, type JointView, type Disagreement } from "../../pacemaker/model/jointView";
 import { missingVoteRemedy } from "../../pacemaker/model/votes";
 import { joinWithAnd } from "./causes/evidence";
-import { commandRemedy, inlineRemedy, type Diagnostic } from "./diagnostic";
+import type { Diagnostic } from "./diagnostic";
+import { commandRemedy, inlineRemedy } from "../../common/finding";
 
 /** Finds no broken link if the login user may not ask corosync. */
 export async function inspectMembership(session: NodeClient, view: JointView): Promise<Diagnostic[]> {

@@ -3,7 +3,8 @@ import { isPackageAgent } from "../../pacemaker/model/healthCheck";
 import { nodesWithoutAgent } from "../../pacemaker/model/history";
 import { joinWithAnd } from "./causes/evidence";
 import { pastOperationsOf, type ClusterInspection } from "./inspectCluster";
-import { inlineRemedy, type Diagnostic } from "./diagnostic";
+import type { Diagnostic } from "./diagnostic";
+import { inlineRemedy } from "../../common/finding";
 import { clearHistoryRemedy } from "./causes/failedStop";
 
 /** The remedy for a node that lacks an agent of this package. The installation has Pacemaker probe the resource again. */

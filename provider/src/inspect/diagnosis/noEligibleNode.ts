@@ -7,7 +7,8 @@ import { parseSimulatedStatus } from "../../pacemaker/model/simulatedStatus";
 import { parseSimulatedActions } from "../../pacemaker/model/simulatedActions";
 import { withHypotheticalService, type HypotheticalService } from "../../pacemaker/model/hypothetical";
 import { optInRemedy } from "./causes/location";
-import { formatDiagnostic, type Diagnostic } from "./diagnostic";
+import type { Diagnostic } from "./diagnostic";
+import { formatFinding } from "../../common/finding";
 import { diagnoseNotStarted } from "./explain";
 import type { Evidence } from "./causes/evidence";
 import { simulate } from "../../pacemaker/cib/simulate";
@@ -37,7 +38,7 @@ export async function explainNoEligibleNode(
   if (runs) return [];
   const causes = diagnoseNotStarted(status, parseCib(hypotheticalCib), [id], evidence)
     .filter(({ code }) => code !== "stopped" && code !== "resource-state")
-    .map((cause) => formatDiagnostic(withPatternRemedy(cause, cib)));
+    .map((cause) => formatFinding(withPatternRemedy(cause, cib)));
   const reasons = [...explainUnmanaged(evidence, id), ...causes];
   return reasons.length > 0 ? reasons : [`crm_simulate reports no specific reason`];
 }

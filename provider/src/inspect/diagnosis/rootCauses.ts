@@ -3,7 +3,8 @@ import { failureDiagnostic, diagnoseFailures, type Findings } from "./explain";
 import { joinWithAnd, implicitResourcesOf, usableNodes, type Evidence } from "./causes/evidence";
 import { findReasonsNotPromoted, diagnoseUnusableNodes } from "./causes/notStarted";
 import { diagnoseMultipleActiveBlock } from "./causes/settings";
-import { diagnosticKey, subjectIs, uniqueDiagnostics, withoutRemedy, type Diagnostic } from "./diagnostic";
+import type { Diagnostic } from "./diagnostic";
+import { subjectIs, withoutRemedy, keyWithCommands, uniqueFindings } from "../../common/finding";
 import { listedFailuresOf, type ClusterInspection } from "./inspectCluster";
 import { resourceAndAncestors } from "../../pacemaker/model/placement";
 import { diagnoseNotInstalled } from "./missingAgent";
@@ -166,8 +167,8 @@ function classifyFindings(
   { reasons, ...findings }: Findings,
 ): ClassifiedFindings {
   const { status, cib, evidence } = inspection;
-  const nodeKeys = new Set(diagnoseUnusableNodes(evidence).map(diagnosticKey));
-  const isAboutNode = (reason: Diagnostic): boolean => nodeKeys.has(diagnosticKey(reason));
+  const nodeKeys = new Set(diagnoseUnusableNodes(evidence).map(keyWithCommands));
+  const isAboutNode = (reason: Diagnostic): boolean => nodeKeys.has(keyWithCommands(reason));
   const nodes = reasons.filter(isAboutNode);
   const notInstalled = primitives
     .filter((id) => !status.resources.get(id)?.active)
@@ -190,9 +191,9 @@ function classifyFindings(
     ...findings,
     states: findings.states.map((state) => diagnoseOnOfflineNode(inspection, state.subject) ?? state),
     // Several monitors of one resource may have failed in the same way.
-    failures: uniqueDiagnostics([...bundleFailures, ...findings.failures]),
+    failures: uniqueFindings([...bundleFailures, ...findings.failures]),
     multipleActive: primitives.flatMap((id) => diagnoseMultipleActive(inspection, id)),
-    specific: specific.length + findings.failures.length === 0 ? notInstalled : uniqueDiagnostics(specific),
+    specific: specific.length + findings.failures.length === 0 ? notInstalled : uniqueFindings(specific),
     unclean: nodes.filter(({ code }) => code === "node-unclean"),
     idle: nodes.filter(({ code }) => code !== "node-unclean"),
   };

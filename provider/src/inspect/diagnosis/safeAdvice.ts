@@ -1,10 +1,11 @@
 /** Removes the commands that stop or delete something from the diagnostics, unless exactly one partition has quorum. */
 import { gateConstraintIds, gatesOf } from "../../pacemaker/model/gate";
-import { withoutRemedy, type Diagnostic, type DiagnosticCode } from "./diagnostic";
+import type { DiagnosticCode } from "./diagnostic";
+import { withoutRemedy, type Finding } from "../../common/finding";
 import type { ClusterInspection } from "./inspectCluster";
 
 /** The findings whose commands only show or start something. Any other command may stop or remove something. */
-const harmlessCodes: readonly DiagnosticCode[] = [
+const harmlessCodes: readonly string[] = [
   "node-disagrees",
   "no-quorum",
   "node-pending",
@@ -13,23 +14,23 @@ const harmlessCodes: readonly DiagnosticCode[] = [
   "network-fault",
   "failure",
   "refused-unit",
-];
+] satisfies DiagnosticCode[];
 
 /** The findings whose commands start a node or go on without it. Neither is the remedy for a missing corosync address. */
-const absenceCodes: readonly DiagnosticCode[] = ["node-offline", "nodes-offline", "no-quorum"];
+const absenceCodes: readonly string[] = ["node-offline", "nodes-offline", "no-quorum"] satisfies DiagnosticCode[];
 
 export const isUndecided = ({ view }: Pick<ClusterInspection, "view">): boolean => view?.isDecided === false;
 
-export function withSafeAdvice(
+export function withSafeAdvice<Code extends string>(
   inspection: Pick<ClusterInspection, "view" | "cib">,
-  diagnostics: readonly Diagnostic[],
-): Diagnostic[] {
+  diagnostics: readonly Finding<Code>[],
+): Finding<Code>[] {
   // Without the constraints of a gate, both sides of a split would take the address.
   const ofGates = gatesOf(inspection.cib).flatMap(({ options: { service = "" } }) =>
     Object.values(gateConstraintIds(service)),
   );
   const fault = inspection.view?.addressFault;
-  const isMisleading = ({ code, nodes = [] }: Diagnostic): boolean =>
+  const isMisleading = ({ code, nodes = [] }: Finding): boolean =>
     fault?.kind === "lacking" &&
     absenceCodes.includes(code) &&
     (nodes.length === 0 || nodes.some((node) => fault.nodes.includes(node)));

@@ -16,6 +16,8 @@ import type { Unit } from "../../pacemaker/model/unit";
 import { child, children } from "../../pacemaker/model/xml";
 import type { OutputSource } from "../../common/toolOutput";
 import type { DeviceTrial } from "../fencing/trial";
+import { fixCommand, type Finding } from "../../common/finding";
+import { groupEntries } from "../../common/groups";
 
 /** The input of the lint rules: a snapshot of the cluster, and the data collected from its nodes. */
 export interface LintEvidence {
@@ -72,21 +74,13 @@ export interface NodeSnapshot {
   readonly restartableUnits?: readonly string[];
 }
 
-/** A problem that a lint rule reports. The property names are part of the JSON output of `lint`. */
-export interface LintProblem {
-  /** The subject of the problem: a CIB id, the name of a node or systemd unit, or "cluster". */
-  readonly object: string;
-  /** Explains the problem and its consequences. */
-  readonly why: string;
-  /** A command that fixes the problem, ready to run. */
-  readonly command?: string;
-  /** The nodes on which to run the command. If omitted, it can be run on any cluster node. */
-  readonly on?: readonly string[];
-  /** Another way to fix the problem, such as an input to declare. */
-  readonly otherwise?: string;
-}
+/**
+ * A finding without its code, which is the name of the rule. Its subject is a CIB id, the name of a node or systemd
+ * unit, or "cluster". Its nodes are those on which to run the command. Without them, any cluster node will do.
+ */
+export type LintProblem = Omit<Finding, "code">;
 
-export type LintRule = (evidence: LintEvidence) => readonly LintProblem[];
+export type LintRule = (evidence: LintEvidence) => LintProblem | readonly LintProblem[];
 
 /** Rules by their names, in the order of the output. */
 export type LintRules = Readonly<Record<string, LintRule>>;
@@ -132,11 +126,10 @@ export function groupNodesByValue<Snapshot>(
   { nodes }: { readonly nodes: ReadonlyMap<string, Snapshot> },
   valuesOf: (snapshot: Snapshot) => readonly string[],
 ): [value: string, nodes: string[]][] {
-  const nodesByValue = new Map<string, string[]>();
-  for (const [node, snapshot] of nodes)
-    for (const value of new Set(valuesOf(snapshot)))
-      nodesByValue.set(value, [...(nodesByValue.get(value) ?? []), node].sort());
-  return [...nodesByValue];
+  const entries = [...nodes].flatMap(([node, snapshot]) =>
+    [...new Set(valuesOf(snapshot))].map((value) => [value, node] as const),
+  );
+  return [...groupEntries(entries)].map(([value, names]) => [value, names.sort()]);
 }
 
 /**
@@ -165,28 +158,13 @@ export function updateOperationCommand(
   { id, template }: Pick<Primitive, "id" | "template">,
   operation: ConfiguredOperation | undefined,
   pcsArguments: string,
-): { command?: string } {
+): Pick<LintProblem, "remedy"> {
   const keptAttributes = Object.entries(operation?.attributes ?? {})
     .filter(([name]) => name !== "timeout")
     .map(([name, value]) => ` ${name}=${value}`);
   return operation?.nested || template !== undefined
     ? {}
-    : { command: `pcs resource update ${id} ${pcsArguments}${keptAttributes.join("")}` };
-}
-
-/**
- * Wraps a function so that its result is computed only once for each `LintEvidence` object. Rules call such functions
- * for every constraint.
- */
-export function memoizePerEvidence<Value>(
-  compute: (evidence: LintEvidence) => Value,
-): (evidence: LintEvidence) => Value {
-  const cache = new WeakMap<LintEvidence, { readonly value: Value }>();
-  return (evidence) => {
-    const entry = cache.get(evidence) ?? { value: compute(evidence) };
-    cache.set(evidence, entry);
-    return entry.value;
-  };
+    : { remedy: fixCommand(`pcs resource update ${id} ${pcsArguments}${keptAttributes.join("")}`) };
 }
 
 /** The rule that reports an address which another machine has. Ignoring it also allows the create of such an address. */

@@ -6,13 +6,14 @@ import { isUndecided } from "../diagnosis/safeAdvice";
 import { clusterRules, disagreementRules } from "./rules/cluster";
 import { constraintRules } from "./rules/constraints";
 import { earlyTakeoverRules } from "./rules/earlyTakeover";
-import type { LintEvidence, LintProblem, LintRules } from "./evidence";
+import type { LintEvidence, LintRules } from "./evidence";
 import { needrestartRules, unitStarterRules, unlimitedStopRules } from "./rules/units";
 import { findVersionDifferences, nodeRules } from "./rules/nodes";
 import { resourceRules } from "./rules/resources";
 import { watchdogFallbackRules, fencingDeviceRules } from "./rules/fencing";
 import { gateRules } from "./rules/withoutQuorum";
 import type { ServiceLint } from "./service";
+import type { Finding } from "../../common/finding";
 
 const findingRules = (service: ServiceLint): LintRules => ({
   ...disagreementRules,
@@ -39,11 +40,6 @@ const recommendationRules: LintRules = unlimitedStopRules;
 
 export const lintRules = (service: ServiceLint): LintRules => ({ ...findingRules(service), ...recommendationRules });
 
-/** A problem that a lint rule found, together with the name of the rule. */
-export interface Finding extends LintProblem {
-  readonly name: string;
-}
-
 /**
  * Runs the lint rules that affect the exit code.
  *
@@ -64,14 +60,14 @@ export function runRecommendationRules(evidence: LintEvidence, ignored: readonly
 
 function applyRules(selectedRules: LintRules, evidence: LintEvidence, ignored: readonly string[]): Finding[] {
   const findings = Object.entries(selectedRules).flatMap(([name, rule]) =>
-    ignored.includes(name) ? [] : rule(evidence).map((problem) => ({ name, ...problem })),
+    ignored.includes(name) ? [] : [rule(evidence)].flat().map((problem) => ({ code: name, ...problem })),
   );
   return isUndecided(evidence) ? findings.map(withoutFix) : findings;
 }
 
 /** Removes a finding's fix, which may stop or delete something although only one partition has reported the finding. */
 function withoutFix(finding: Finding): Finding {
-  const { name, object, why } = finding;
-  if (name in disagreementRules) return finding;
-  return { name, object, why, otherwise: "Run lint again for the fix when the hosts agree." };
+  const { code, subject, text } = finding;
+  if (code in disagreementRules) return finding;
+  return { code, subject, text, advice: "Run lint again for the fix when the hosts agree." };
 }

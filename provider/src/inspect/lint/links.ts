@@ -5,26 +5,24 @@
  * contains it.
  */
 import { listMandatoryOrders, type Order } from "../diagnosis/causes/dependencies";
-import { isFencingDevice } from "../../pacemaker/model/cib";
+import { isFencingDevice, type Cib } from "../../pacemaker/model/cib";
 import { asTemporaryConstraint, type Constraint } from "../../pacemaker/model/constraints";
 import { isCloneOrBundle } from "../../pacemaker/model/inherited";
 import { indexBy, type Lookup } from "../../pacemaker/model/lookup";
 import { resourceAndAncestors, resolveResourceIds } from "../../pacemaker/model/placement";
 import { parseScore } from "../../pacemaker/model/score";
 import { children, descendants } from "../../pacemaker/model/xml";
-import { memoizePerEvidence, type LintEvidence } from "./evidence";
+import type { LintEvidence } from "./evidence";
 import { Partition } from "./partition";
 import { gateConstraintIds, gatesOf } from "../../pacemaker/model/gate";
 
-/** Maps the id of each constraint to the ids that it refers to, including those in resource sets. */
-const referencedIdsByConstraint = memoizePerEvidence(
-  ({ cib }) =>
-    new Map(cib.references.filter(({ kind }) => kind === "constraint").map(({ id, resources }) => [id, resources])),
-);
-
-function referencedIds(evidence: LintEvidence, { id }: Constraint): readonly string[] {
-  return referencedIdsByConstraint(evidence).get(id) ?? [];
+/** Returns the ids that a constraint refers to, including those in resource sets. */
+function referencedIds({ cib }: LintEvidence, { id }: Constraint): readonly string[] {
+  return cib.memo(indexReferencedIds, cib).get(id) ?? [];
 }
+
+const indexReferencedIds = ({ references }: Cib): Map<string, readonly string[]> =>
+  new Map(references.filter(({ kind }) => kind === "constraint").map(({ id, resources }) => [id, resources]));
 
 /**
  * Returns the id of the outermost group, clone or bundle that contains a resource, or the resource's own id if it is
@@ -110,7 +108,9 @@ const topLevelIdsOf = (evidence: LintEvidence, id: string): string[] =>
  * resource without such a colocation forms a set of its own. In each set, the resource that the others follow comes
  * first. Clones, which run on every node, and fencing devices are excluded.
  */
-export const colocatedSets = memoizePerEvidence((evidence): string[][] => {
+export const colocatedSets = (evidence: LintEvidence): string[][] => evidence.cib.memo(findColocatedSets, evidence);
+
+function findColocatedSets(evidence: LintEvidence): string[][] {
   const { cib, placement } = evidence;
   const candidateIds = [...placement.objects.values()]
     .filter((object) => object.parent === undefined && !isCloneOrBundle(object))
@@ -136,7 +136,7 @@ export const colocatedSets = memoizePerEvidence((evidence): string[][] => {
   return partition
     .listsOf(candidateIds)
     .map((ids) => ids.sort((a, b) => Number(followers.has(a)) - Number(followers.has(b))));
-});
+}
 
 /**
  * Whether a location constraint prefers some node for this top-level resource. If so, the resource is meant to move

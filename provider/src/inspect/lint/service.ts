@@ -1,7 +1,7 @@
 /** The interface through which the service that a cluster runs, such as mail, takes part in the lint. */
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import type { JobResults, Jobs } from "./collect/jobs";
-import type { LintEvidence, LintRule, LintRules } from "./evidence";
+import type { LintEvidence, LintProblem, LintRules } from "./evidence";
 
 /** A preview collects nothing, so the rules must also work on evidence that lacks the service's properties. */
 export interface ServiceLint {
@@ -11,7 +11,7 @@ export interface ServiceLint {
   /** The rules on whether the service answers at its addresses. They follow the lint's own rules on addresses. */
   readonly addressRules: LintRules;
   /** The service's part of the rule "nodes-differ". */
-  readonly findDifferences: LintRule;
+  findDifferences(evidence: LintEvidence): readonly LintProblem[];
   readonly otherRules: LintRules;
 }
 

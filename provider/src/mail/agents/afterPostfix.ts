@@ -47,8 +47,8 @@ export async function reportMembersAfterPostfix(deployment: Deployment, checked:
       const { node, settings, listeners } = await readPlannedPostfix(session, id, instance, configurations);
       const uses = node === "" ? [] : await findServerUses(session, node, settings).catch(() => []);
       for (const problem of findLateServers(members, id, uses, listeners))
-        if (session.reporter.isFirst("finding", afterPostfixRule, problem.object))
-          session.reporter.finding({ name: afterPostfixRule, ...problem });
+        if (session.reporter.isFirst("finding", afterPostfixRule, problem.subject))
+          session.reporter.finding({ code: afterPostfixRule, ...problem });
     }
   }
 }

@@ -4,13 +4,17 @@ import { isHealthCheck, isPackageAgent, agentFaults, brokenAttributeOf } from ".
 import { indexBy } from "../../pacemaker/model/lookup";
 import { activeNodesOf, joinWithAnd, usableNodes } from "../../inspect/diagnosis/causes/evidence";
 import { diagnoseOtherNodes } from "../../inspect/diagnosis/causes/otherNodes";
-import { inlineRemedy, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "./diagnostic";
+import { inlineRemedy } from "../../common/finding";
 import { pastOperationsOf, type ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import { diagnoseNotInstalled, installAgentsRemedy } from "../../inspect/diagnosis/missingAgent";
 import { isRunningCorrectly, onlineLocationsOf } from "../../inspect/diagnosis/locations";
 
 /** Returns the remarks for the stacks that contain one of the primitives. An agent may be missing where the stack may not run. */
-export function diagnoseUnguardedNodes(inspection: ClusterInspection, primitives: ReadonlySet<string>): Diagnostic[] {
+export function diagnoseUnguardedNodes(
+  inspection: ClusterInspection,
+  primitives: ReadonlySet<string>,
+): MailDiagnostic[] {
   const agents = [...inspection.cib.primitives.values()].filter(isPackageAgent);
   const agentsOf = indexBy(agents, ({ options }) => [options.service ?? ""]);
   return [...new Set(agents.flatMap(({ options }) => options.service ?? []))].flatMap((service) => {
@@ -39,7 +43,7 @@ function diagnoseNode(
   service: string,
   agents: readonly Primitive[],
   node: string,
-): Diagnostic[] {
+): MailDiagnostic[] {
   const check = agents.find(isHealthCheck);
   const missing = agents.filter(({ id }) => diagnoseNotInstalled(inspection, id, [node]));
   const common = { code: "unguarded-node", subject: service, nodes: [node] } as const;
@@ -60,7 +64,7 @@ function diagnoseNode(
 }
 
 /** Finds the nodes on which the agent is installed, but does not work. */
-function diagnoseBrokenAgent(inspection: ClusterInspection, agent: Primitive): Diagnostic[] {
+function diagnoseBrokenAgent(inspection: ClusterInspection, agent: Primitive): MailDiagnostic[] {
   const { simulated, placement } = inspection.evidence;
   const { id, options } = agent;
   const { service = "" } = options;
@@ -87,7 +91,7 @@ function describeFailedOperation(inspection: ClusterInspection, id: string, node
 }
 
 /** Returns the ids of the agents that run wherever they should, and that no remark is about. */
-export function findWellHelpers(inspection: ClusterInspection, remarks: readonly Diagnostic[]): string[] {
+export function findWellHelpers(inspection: ClusterInspection, remarks: readonly MailDiagnostic[]): string[] {
   const ready = usableNodes(inspection.evidence);
   return [...inspection.cib.primitives.values()]
     .filter((primitive) => isPackageAgent(primitive) && isRunningCorrectly(inspection, primitive.id))

@@ -12,7 +12,8 @@ import { countQueuedMessages, describeAge, type Queue, type QueueStatus } from "
 import type { NodeDelivery } from "../intake/delivery";
 import { stableNodesOf, type ClusterView } from "../intake/intake";
 import { isSameHost, type Queues } from "../queues/queues";
-import { commandRemedy, inlineRemedy, type Diagnostic, type Remedy } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "./diagnostic";
+import { commandRemedy, inlineRemedy, type Remedy } from "../../common/finding";
 import type { Cib } from "../../pacemaker/model/cib";
 import { describeHandicaps, visitCommands } from "../queues/model/drainHandicaps";
 import { findHandicaps } from "../queues/model/drainTies";
@@ -27,7 +28,7 @@ export function diagnoseDeliveries(
   queuesByService: ReadonlyMap<string, Queues>,
   deliveries: ReadonlyMap<string, ReadonlyMap<string, NodeDelivery>>,
   now = Date.now(),
-): Diagnostic[] {
+): MailDiagnostic[] {
   return [...queuesByService].flatMap(([service, { instance, found }]) => {
     const byNode = deliveries.get(service) ?? new Map<string, NodeDelivery>();
     const reports = [...byNode].flatMap(([node, one]) => ("output" in one ? [[node, one.output] as const] : []));
@@ -37,7 +38,7 @@ export function diagnoseDeliveries(
       ...[...found.keys()]
         .sort()
         .flatMap((node) => diagnoseQueue(view, { service, instance, node, queue: found.get(node)! }, byNode.get(node))),
-      ...findExpiringCertificates(certificates, now).map(({ path, nodes, text }): Diagnostic => ({
+      ...findExpiringCertificates(certificates, now).map(({ path, nodes, text }): MailDiagnostic => ({
         code: "certificate-expiry",
         subject: service,
         nodes,
@@ -48,7 +49,7 @@ export function diagnoseDeliveries(
   });
 }
 
-function diagnoseQueue(view: ClusterView, place: Place, delivery: NodeDelivery | undefined): Diagnostic[] {
+function diagnoseQueue(view: ClusterView, place: Place, delivery: NodeDelivery | undefined): MailDiagnostic[] {
   const { service, node, queue } = place;
   const details = delivery && "output" in delivery ? delivery.output.queue : undefined;
   // Without root, the age is that of all messages, also of those on hold.
@@ -60,7 +61,9 @@ function diagnoseQueue(view: ClusterView, place: Place, delivery: NodeDelivery |
         overdueSeconds: 0,
         reason: "",
       };
-  const report = (mail: Finding): Diagnostic[] => [diagnoseFinding(view.cib, place, withAgeOfQueue(mail, queue))];
+  const report = (mail: StalledMail): MailDiagnostic[] => [
+    diagnoseStalledMail(view.cib, place, withAgeOfQueue(mail, queue)),
+  ];
   const stall = details?.stall;
   if (stall?.cause === "bounces" && !isPassive(queue)) return report(stall);
   if (!waiting || waiting.messages === 0) return [];
@@ -76,7 +79,7 @@ function diagnoseQueue(view: ClusterView, place: Place, delivery: NodeDelivery |
 }
 
 /** A sample may lack the oldest message. The count has its age, unless that may be of a message on hold. */
-function withAgeOfQueue(mail: Finding, { hold, oldestSeconds }: Queue): Finding {
+function withAgeOfQueue(mail: StalledMail, { hold, oldestSeconds }: Queue): StalledMail {
   return mail.sample && hold === 0 ? { ...mail, seconds: Math.max(mail.seconds, oldestSeconds) } : mail;
 }
 
@@ -89,21 +92,21 @@ export interface Place {
 }
 
 /** Mail that does not leave. It is `undrained` if no automatic drain runs, and `overdue` if that has not tried it. */
-export interface Finding extends Omit<Stall, "cause"> {
+export interface StalledMail extends Omit<Stall, "cause"> {
   readonly cause: Stall["cause"] | StuckMail["cause"] | "undrained" | "overdue";
 }
 
 const isPassive = ({ runs, isDraining }: QueueStatus): boolean => !runs || isDraining === true;
 
-function diagnosePause(service: string, node: string, { pauseTable }: DeliveryReport): Diagnostic[] {
+function diagnosePause(service: string, node: string, { pauseTable }: DeliveryReport): MailDiagnostic[] {
   if (!pauseTable) return [];
   const text = `the nftables table ${pauseTable} on ${node} drops new connections to ${service}, although no move is under way. Delete it there`;
   const remedy = commandRemedy(quoteArgv(["nft", "delete", "table", "inet", pauseTable]), "");
   return [{ code: "connections-paused", subject: service, nodes: [node], text, remedy }];
 }
 
-function diagnoseFinding(cib: Cib, place: Place, finding: Finding): Diagnostic {
-  const { cause, messages, seconds, reason, sample } = finding;
+function diagnoseStalledMail(cib: Cib, place: Place, stalled: StalledMail): MailDiagnostic {
+  const { cause, messages, seconds, reason, sample } = stalled;
   const { service, instance, node, queue } = place;
   const count = `${messages} ${messages === 1 ? "message" : "messages"}`;
   const share = sample && sample.affected < sample.read ? `${sample.affected} in a sample of ${sample.read}` : "";
@@ -111,13 +114,13 @@ function diagnoseFinding(cib: Cib, place: Place, finding: Finding): Diagnostic {
   const mail = `${count} for up to ${describeAge(seconds)}${why && ` (${why})`}`;
   const drain = stackAgentId(service, "drain");
   const identity = { subject: service, nodes: [node] };
-  const stalls = (text: string, remedy?: Remedy): Diagnostic => ({
+  const stalls = (text: string, remedy?: Remedy): MailDiagnostic => ({
     ...identity,
     code: "mail-stalls",
     text: `mail does not leave ${node}: ${text}`,
     ...(remedy && { remedy }),
   });
-  const waits = (remark: string, advice: string): Diagnostic => {
+  const waits = (remark: string, advice: string): MailDiagnostic => {
     const [text, remedy] = wayOut(cib, place, cause, advice);
     return {
       ...identity,
@@ -174,7 +177,7 @@ function diagnoseFinding(cib: Cib, place: Place, finding: Finding): Diagnostic {
 function wayOut(
   cib: Cib,
   { service, instance, node, queue }: Place,
-  cause: Finding["cause"],
+  cause: StalledMail["cause"],
   advice: string,
 ): [string, Remedy] {
   // Advise a drain if none has run yet: the mail may be deliverable without the active node's storage and routes.
@@ -190,7 +193,7 @@ function wayOut(
   ];
 }
 
-function diagnoseUnchecked({ service, node }: Place, obstacle = "that needs root"): Diagnostic {
+function diagnoseUnchecked({ service, node }: Place, obstacle = "that needs root"): MailDiagnostic {
   const text = `whether ${service} delivers its queue on ${node} could not be checked: ${obstacle}`;
   return { code: "smtp-remark", subject: service, nodes: [node], details: ["delivery"], text };
 }

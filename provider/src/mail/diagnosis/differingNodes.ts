@@ -11,7 +11,8 @@ import type { DeclaredDifferences } from "../comparison/model/sync";
 import { comparedNodes, readPostfixSetups, type NodeSetups } from "../comparison/configDifferences";
 import { stableNodesOf } from "../intake/intake";
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
-import { inlineRemedy, type Diagnostic, type Remedy } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "./diagnostic";
+import { inlineRemedy, type Remedy } from "../../common/finding";
 import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 
 /** The result of the comparison for one stack. */
@@ -70,7 +71,7 @@ export function diagnoseDifferingNodes(
   session: NodeClient,
   { service, active, differences, unread }: StackDifferences,
   outdated: readonly string[],
-): Diagnostic[] {
+): MailDiagnostic[] {
   const differing = outdated.includes(active) ? [] : [...new Set(differences.flatMap(({ nodes }) => nodes))].sort();
   const subjectsOf = (node: string): string =>
     listSome(differences.filter(({ nodes }) => nodes.includes(node)).map(({ subject }) => subject));
@@ -78,13 +79,13 @@ export function diagnoseDifferingNodes(
     differing.filter((node) => !outdated.includes(node)).map((node) => [subjectsOf(node), node]),
   );
   return [
-    ...[...nodesBySubjects].map(([subjects, nodes]): Diagnostic => {
+    ...[...nodesBySubjects].map(([subjects, nodes]): MailDiagnostic => {
       const text = `Postfix on ${joinWithAnd(nodes)} differs from the active ${active} in ${subjects}`;
       const isOutside = differences.every((one) => one.isOutside ?? !one.nodes.includes(nodes[0]!));
       const advice = isOutside ? outsideRemedy : remedyFor(differences.filter((one) => one.nodes.includes(nodes[0]!)));
       return { code: "postfix-differs", subject: service, nodes, text: printable(session, text), remedy: advice };
     }),
-    ...[...unread].map(([node, reason]): Diagnostic => {
+    ...[...unread].map(([node, reason]): MailDiagnostic => {
       const text = `Postfix on ${node} could not be compared with the other nodes: ${reason}`;
       return { code: "postfix-uncompared", subject: service, nodes: [node], text };
     }),

@@ -4,20 +4,20 @@ import type { ClusterView } from "../intake/intake";
 import { askPolicy, type StackPolicy } from "../configuration/policy";
 import type { PolicyReport } from "../configuration/model/policy";
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
-import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "./diagnostic";
 
 /** @param requested the ids of the primitives that were asked about */
 export async function checkExpectations(
   session: NodeClient,
   view: ClusterView,
   requested: ReadonlySet<string>,
-): Promise<Diagnostic[]> {
+): Promise<MailDiagnostic[]> {
   const stacks = await askPolicy(session, view, "expectations", ({ service }) => requested.has(service.id));
   return stacks.flatMap(diagnoseExpectations);
 }
 
 /** Returns one finding for each broken expectation, with all nodes that give the same reply. */
-export function diagnoseExpectations({ service, byNode }: StackPolicy): Diagnostic[] {
+export function diagnoseExpectations({ service, byNode }: StackPolicy): MailDiagnostic[] {
   function withNodes(textsOf: (report: PolicyReport) => readonly string[]): [string, string[]][] {
     const nodes = new Map<string, string[]>();
     for (const node of [...byNode.keys()].sort())
@@ -26,14 +26,14 @@ export function diagnoseExpectations({ service, byNode }: StackPolicy): Diagnost
     return [...nodes];
   }
   return [
-    ...withNodes(({ faults }) => faults).map(([fault, nodes]): Diagnostic => ({
+    ...withNodes(({ faults }) => faults).map(([fault, nodes]): MailDiagnostic => ({
       code: "broken-expectation",
       subject: service,
       nodes,
       details: [fault],
       text: `on ${joinWithAnd(nodes)}, ${fault}`,
     })),
-    ...withNodes(({ error }) => (error === undefined ? [] : [error])).map(([error, nodes]): Diagnostic => ({
+    ...withNodes(({ error }) => (error === undefined ? [] : [error])).map(([error, nodes]): MailDiagnostic => ({
       code: "smtp-remark",
       subject: service,
       nodes,

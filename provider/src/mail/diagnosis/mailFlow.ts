@@ -6,19 +6,14 @@ import { locateSpool } from "../spool/model/locate";
 import { findPostfixStacks } from "../model/stacks";
 import { stableNodesOf, type SmtpProbe } from "../intake/intake";
 import { queueOfNode, type Queues } from "../queues/queues";
-import {
-  diagnosticToJson,
-  findingKey,
-  type Diagnostic,
-  type DiagnosticCode,
-  type DiagnosticJson,
-} from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic, MailDiagnosticCode } from "./diagnostic";
+import { findingKey, findingToJson, type FindingJson } from "../../common/finding";
 import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import { isUndecided } from "../../inspect/diagnosis/safeAdvice";
 import { describeSymptom } from "./smtp";
 
 /** The property names are part of the JSON output of `explain` and `status`. */
-export interface MailFlow<Finding = Diagnostic> {
+export interface MailFlow<Cause = MailDiagnostic> {
   /** The id of the Postfix resource. */
   readonly service: string;
   readonly addresses: readonly AddressIntake[];
@@ -30,7 +25,7 @@ export interface MailFlow<Finding = Diagnostic> {
    */
   readonly delivery: "leaves" | "queued" | "stalls" | "unknown";
   /** Why mail does not leave, or may not. These are among the remarks too. */
-  readonly findings: readonly Finding[];
+  readonly findings: readonly Cause[];
   /** By node. It is null for a queue that could not be read. */
   readonly queues: Readonly<Record<string, Queue | null>>;
   /** The offline nodes whose own queue could not be read, and may hold mail. */
@@ -51,19 +46,19 @@ export interface DeliveryFacts {
   /** By the id of the Postfix resource. */
   readonly queues: ReadonlyMap<string, Queues>;
   /** The findings of the tests of delivery, next hops and spools. */
-  readonly findings: readonly Diagnostic[];
+  readonly findings: readonly MailDiagnostic[];
 }
 
 export const noDeliveryFacts = (): DeliveryFacts => ({ queues: new Map(), findings: [] });
 
-const stallCodes: readonly DiagnosticCode[] = ["mail-stalls", "mail-waits", "hop-refuses", "node-refused"];
+const stallCodes: readonly MailDiagnosticCode[] = ["mail-stalls", "mail-waits", "hop-refuses", "node-refused"];
 
 /** @param reported all remarks, with the advice that is safe */
 export function summarizeMail(
   inspection: ClusterInspection,
   smtp: readonly SmtpProbe[],
   facts: DeliveryFacts,
-  reported: readonly Diagnostic[],
+  reported: readonly MailDiagnostic[],
 ): MailFlow[] {
   const { cib, status } = inspection;
   const deliveryKeys = new Set(facts.findings.map(findingKey));
@@ -100,12 +95,12 @@ function judgeIntake(
   service: string,
   primitive: Primitive,
   smtp: readonly SmtpProbe[],
-  reported: readonly Diagnostic[],
+  reported: readonly MailDiagnostic[],
 ): AddressIntake {
   const probe = smtp.find((one) => one.addressId === primitive.id && one.service === service);
   const node = probe?.node ?? stableNodesOf(inspection.status, primitive.id)[0];
   const place = { address: managedIpAddress(primitive)!, ...(node !== undefined && { node }) };
-  const hasFinding = (code: DiagnosticCode, subject: string): boolean =>
+  const hasFinding = (code: MailDiagnosticCode, subject: string): boolean =>
     reported.some((one) => one.code === code && one.subject === subject && (one.nodes ?? []).includes(node ?? ""));
   const tested = probe ? judgeProbe(probe) : judgeUntested(inspection, service, primitive.id, node);
   if (tested.intake === "not taken") return { ...place, ...tested };
@@ -143,6 +138,6 @@ function judgeUntested(inspection: ClusterInspection, service: string, id: strin
     : { intake: "not taken", why: `${service} does not run there` };
 }
 
-export function mailFlowToJson(flow: MailFlow): MailFlow<DiagnosticJson> {
-  return { ...flow, findings: flow.findings.map(diagnosticToJson) };
+export function mailFlowToJson(flow: MailFlow): MailFlow<FindingJson> {
+  return { ...flow, findings: flow.findings.map(findingToJson) };
 }

@@ -9,7 +9,8 @@ import { stableNodesOf } from "../intake/intake";
 import type { FailedConnection, NetworkView, SurveyedAddress } from "../intake/network";
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
 import { diagnoseOtherNodes } from "../../inspect/diagnosis/causes/otherNodes";
-import { commandRemedy, type Diagnostic, type DiagnosticCode } from "../../inspect/diagnosis/diagnostic";
+import type { Diagnostic, DiagnosticCode } from "../../inspect/diagnosis/diagnostic";
+import { commandRemedy } from "../../common/finding";
 import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import { isUndecided } from "../../inspect/diagnosis/safeAdvice";
 

@@ -6,13 +6,13 @@ import { admissions, type HopTrial } from "../intake/model/nextHops";
 import { describeAge } from "../queues/model/queues";
 import type { StackTrials } from "../intake/nextHops";
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
-import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "./diagnostic";
 
 const admissionOf = ({ outcome }: HopTrial): number =>
   admissions.findLastIndex((one, rank) => rank === 0 || one === outcome);
 
 /** Returns one finding for each next hop and node, or for all nodes that have got the same answer. */
-export function diagnoseNextHops({ service, byNode }: StackTrials): Diagnostic[] {
+export function diagnoseNextHops({ service, byNode }: StackTrials): MailDiagnostic[] {
   const trials = [...byNode]
     .flatMap(([node, found = []]) => found.map((trial) => ({ node, ...trial })))
     .filter(({ outcome }) => outcome !== "untested")
@@ -24,7 +24,7 @@ export function diagnoseNextHops({ service, byNode }: StackTrials): Diagnostic[]
   });
   // Several routes may lead to one next hop.
   const distinct = faults.filter((one) => one === faults.find(({ node, hop }) => node === one.node && hop === one.hop));
-  return distinct.flatMap((fault): Diagnostic[] => {
+  return distinct.flatMap((fault): MailDiagnostic[] => {
     const { hop, outcome, reason, served, heldSeconds } = fault;
     const alike = distinct.filter(
       (one) => one.hop === hop && one.outcome === outcome && one.served.join() === served.join(),

@@ -8,7 +8,8 @@ import type { Cib } from "../../pacemaker/model/cib";
 import { findReaders } from "../model/fileReaders";
 import { maintainedTableHint } from "../configuration/model/maintainedTables";
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
-import { inlineRemedy, type Diagnostic, type Remedy } from "../../inspect/diagnosis/diagnostic";
+import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import { inlineRemedy, type Remedy } from "../../common/finding";
 import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 
 /** A node, and the id of a resource whose files it lacks. */

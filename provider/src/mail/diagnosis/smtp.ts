@@ -11,7 +11,8 @@ import { checksIntake } from "../../pacemaker/plan/healthCheck";
 import type { IntakeDefect } from "../intake/model/intake";
 import { systemdUnitOf } from "../model/stacks";
 import { quoteArgv } from "../../common/quote";
-import { commandRemedy, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "./diagnostic";
+import { commandRemedy } from "../../common/finding";
 
 /** The latest result that a health check has published on a node, as a node attribute. */
 export interface HealthVerdict {
@@ -44,8 +45,11 @@ export function readHealthVerdicts({ cib, evidence }: ClusterInspection): Health
  * Returns the remarks about health checks: one for each ban, with the command that lifts it, and one for each check
  * that is "failing" or has "failed", listing the nodes.
  */
-export function diagnoseHealthChecks(inspection: ClusterInspection, verdicts: readonly HealthVerdict[]): Diagnostic[] {
-  return verdicts.flatMap(({ check, service, node, result }): Diagnostic[] => {
+export function diagnoseHealthChecks(
+  inspection: ClusterInspection,
+  verdicts: readonly HealthVerdict[],
+): MailDiagnostic[] {
+  return verdicts.flatMap(({ check, service, node, result }): MailDiagnostic[] => {
     if (result === "banned") {
       const { address = service } = inspection.cib.primitives.get(check)!.options;
       return [healthBanDiagnostic(inspection.evidence, address, check, node)];
@@ -67,7 +71,7 @@ export function diagnoseHealthChecks(inspection: ClusterInspection, verdicts: re
 }
 
 /** Returns the reason of each node that is neither sound nor banned. The remark about a ban has its reason already. */
-export function diagnoseStandings(verdicts: readonly HealthVerdict[]): Diagnostic[] {
+export function diagnoseStandings(verdicts: readonly HealthVerdict[]): MailDiagnostic[] {
   return verdicts
     .filter(({ result, reason }) => reason !== undefined && result !== "banned")
     .map(({ check, node, reason }) => ({
@@ -91,7 +95,7 @@ export function describeSmtpFault(probe: SmtpProbe): string | undefined {
 }
 
 /** Diagnoses a Postfix stack that does not take mail. Returns undefined if the probe shows no fault. */
-export function diagnoseSmtpFault({ cib }: { readonly cib: Cib }, probe: SmtpProbe): Diagnostic | undefined {
+export function diagnoseSmtpFault({ cib }: { readonly cib: Cib }, probe: SmtpProbe): MailDiagnostic | undefined {
   const fault = describeSmtpFault(probe);
   if (fault === undefined) return undefined;
   // This side's Pacemaker can restart nothing on that machine.
@@ -145,7 +149,7 @@ export function restartCommand(cib: Cib, id: string, node: string): string {
 }
 
 /** Returns the remark about a passive node that would not take mail after a failover. */
-export function diagnoseUnfitStandby(probe: SmtpProbe): Diagnostic[] {
+export function diagnoseUnfitStandby(probe: SmtpProbe): MailDiagnostic[] {
   const symptom = describeSymptom(probe);
   if (symptom === undefined) return [];
   const text = `${probe.service} would not take mail on ${probe.node}: ${symptom}`;
@@ -153,7 +157,12 @@ export function diagnoseUnfitStandby(probe: SmtpProbe): Diagnostic[] {
 }
 
 /** Returns the remark about a Postfix or a required unit that runs on a node where Pacemaker has not started it. */
-export function diagnoseUnmanagedService({ service, requiredUnit, node, stopCommand }: UnmanagedService): Diagnostic {
+export function diagnoseUnmanagedService({
+  service,
+  requiredUnit,
+  node,
+  stopCommand,
+}: UnmanagedService): MailDiagnostic {
   const risk = requiredUnit
     ? `A probe or a failover to that node can interrupt ${service}, and Postfix with it`
     : `It may send mail without its milters, and a probe or a failover to that node can interrupt ${service}`;
@@ -168,7 +177,7 @@ export function diagnoseUnmanagedService({ service, requiredUnit, node, stopComm
 }
 
 /** Returns the fields that distinguish the diagnostic of this probe from those of other probes. */
-function identifyProbe(probe: SmtpProbe): Pick<Diagnostic, "subject" | "nodes" | "details"> {
+function identifyProbe(probe: SmtpProbe): Pick<MailDiagnostic, "subject" | "nodes" | "details"> {
   return { subject: probe.service, nodes: [probe.node], details: [formatEndpoint(probe), probe.outcome] };
 }
 
@@ -193,7 +202,7 @@ export function describeSymptom(probe: SmtpProbe): string | undefined {
 }
 
 /** Returns a remark if the probe's outcome is notable but not a fault, for example if Postfix is busy. */
-export function collectSmtpRemarks(probe: SmtpProbe): Diagnostic[] {
+export function collectSmtpRemarks(probe: SmtpProbe): MailDiagnostic[] {
   const text = describeNotableOutcome(probe);
   const tolerated = (probe.defects ?? [])
     .filter(({ refuses }) => !refuses)
@@ -213,7 +222,7 @@ export function describeSmtpWarnings(probe: SmtpProbe): string[] {
   ];
 }
 
-function describeTolerated({ service, node }: SmtpProbe, { name, problem, text, warns }: IntakeDefect): Diagnostic {
+function describeTolerated({ service, node }: SmtpProbe, { name, problem, text, warns }: IntakeDefect): MailDiagnostic {
   const harmless =
     problem === "untested" ? ": that needs root" : `, but that does not keep ${service} from taking mail`;
   const harm = problem === "busy" ? `, and new clients of ${service} wait` : `, so ${service} turns some clients away`;

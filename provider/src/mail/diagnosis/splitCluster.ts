@@ -10,7 +10,7 @@ import { findPostfixStacks } from "../model/stacks";
 import { findSmtpTargetsWithPorts, smtpTargetOf, stableNodesOf } from "../intake/intake";
 import type { SmtpProbe, SmtpTarget } from "../intake/intake";
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
-import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "./diagnostic";
 import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 
 /** Whether the inspected side serves without quorum. Pulumi's handlers refuse to read there, because its CIB may be old. */
@@ -75,23 +75,23 @@ export function findWaitingResources(cib: Cib, smtp: readonly SmtpProbe[]): stri
     ]);
 }
 
-export function diagnoseGatedSide(inspection: ClusterInspection, smtp: readonly SmtpProbe[]): Diagnostic[] {
+export function diagnoseGatedSide(inspection: ClusterInspection, smtp: readonly SmtpProbe[]): MailDiagnostic[] {
   const { from, cib, status, evidence } = inspection;
   const outside = smtp
     .filter(({ isOutside, outcome }) => isOutside && ["answered", "busy"].includes(outcome))
-    .map(({ addressId, address, node }): Diagnostic => {
+    .map(({ addressId, address, node }): MailDiagnostic => {
       const text = `${address} takes mail on ${node}, with which Pacemaker on ${from} has no contact`;
       return { code: "served-outside", subject: addressId, text };
     });
   const cutOff = gatesOf(cib).flatMap((gate) =>
     status.nodes
       .filter(({ name, online }) => online && gateStateOn(evidence.placement, gate, name) === "cut-off")
-      .map(({ name }): Diagnostic => {
+      .map(({ name }): MailDiagnostic => {
         const text = `${name} cannot take over, because ${closedGates.get("cut-off")}`;
         return { code: "network-fault", subject: gate.id, nodes: [name], text };
       }),
   );
-  const noQuorum: Diagnostic = {
+  const noQuorum: MailDiagnostic = {
     code: "no-quorum",
     subject: "",
     text:

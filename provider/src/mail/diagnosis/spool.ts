@@ -4,7 +4,8 @@ import { countQueuedMessages, describeQueue } from "../queues/model/queues";
 import type { Queues } from "../queues/queues";
 import { formatDrainCommand } from "../queues/strandedMail";
 import { isOnSpool, locateSpool } from "../spool/model/locate";
-import { commandRemedy, inlineRemedy, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "./diagnostic";
+import { commandRemedy, inlineRemedy } from "../../common/finding";
 import { splitBrainCommands, splitBrainRemedy } from "../../pacemaker/model/drbd/remedies";
 import type { Standing } from "../../pacemaker/model/drbd/standing";
 import { hasOneCopy, isConnected } from "../../pacemaker/model/drbd/state";
@@ -15,13 +16,13 @@ import type { JudgedReplica, Replicas, Replication } from "../spool/replicas";
  *
  * @param queuesByService the queues of each Postfix resource, by its id
  */
-export function diagnoseSpools(cib: Cib, queuesByService: ReadonlyMap<string, Queues>): Diagnostic[] {
+export function diagnoseSpools(cib: Cib, queuesByService: ReadonlyMap<string, Queues>): MailDiagnostic[] {
   return [...queuesByService].flatMap(([service, queues]) => {
     const spool = locateSpool(cib, queues);
     if (!spool) return [];
     const remarks = [...queues.found]
       .filter(([, queue]) => !isOnSpool(cib, queue) && !queue.runs && countQueuedMessages(queue) > 0)
-      .map(([node, queue]): Diagnostic => ({
+      .map(([node, queue]): MailDiagnostic => ({
         code: "smtp-remark",
         subject: service,
         nodes: [node],
@@ -49,10 +50,10 @@ export const hasSplitBrain = ({ replicas }: Replication): boolean =>
  * Returns a remark if the mail is on one disk, one for each replica that is behind or has failed, and one for each that
  * has lost the other one.
  */
-export function diagnoseReplicas(replicationBySpool: ReadonlyMap<string, Replication>): Diagnostic[] {
-  return [...replicationBySpool].flatMap(([spool, replication]): Diagnostic[] => {
+export function diagnoseReplicas(replicationBySpool: ReadonlyMap<string, Replication>): MailDiagnostic[] {
+  return [...replicationBySpool].flatMap(([spool, replication]): MailDiagnostic[] => {
     const { name, replicas, failedStarts } = replication;
-    const remark = (nodes: string[], text: string | undefined): Diagnostic[] =>
+    const remark = (nodes: string[], text: string | undefined): MailDiagnostic[] =>
       text === undefined ? [] : [{ code: "replica-fault", subject: spool, nodes, text }];
     if (hasSplitBrain(replication))
       return [
@@ -64,7 +65,11 @@ export function diagnoseReplicas(replicationBySpool: ReadonlyMap<string, Replica
           remedy: inlineRemedy(splitBrainCommands(name), () => `. ${splitBrainRemedy(name)}`),
         },
       ];
-    const oneCopy: Diagnostic = { code: "one-copy", subject: spool, text: `the mail in ${spool} is on one disk only` };
+    const oneCopy: MailDiagnostic = {
+      code: "one-copy",
+      subject: spool,
+      text: `the mail in ${spool} is on one disk only`,
+    };
     return [
       ...(Object.values(replicas).some(hasOneCopy) ? [oneCopy] : []),
       ...Object.entries(failedStarts).flatMap(([node, reason]) =>

@@ -3,7 +3,8 @@ import { withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
 import { poll, pollNeverEnds } from "../../common/poll";
 import { scaleLimit } from "../../common/timeoutFactor";
-import { formatDiagnostic, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "../diagnosis/diagnostic";
+import { formatFinding } from "../../common/finding";
 import { findOutsideHolder } from "../diagnosis/splitCluster";
 import { diagnoseSmtpFault } from "../diagnosis/smtp";
 import { healthCheckOf } from "../../pacemaker/model/healthCheck";
@@ -44,7 +45,7 @@ export async function takeEarlierIntake(session: ClusterSession, needsCluster: b
 }
 
 interface Fault {
-  readonly diagnostic: Diagnostic;
+  readonly diagnostic: MailDiagnostic;
   /** Whether the stack had the fault before this run. */
   readonly isOld: boolean;
 }
@@ -58,7 +59,7 @@ export async function awaitIntake(
   session: ClusterReader,
   initial: ClusterView,
   ids: readonly string[],
-): Promise<Diagnostic[]> {
+): Promise<MailDiagnostic[]> {
   return (await awaitNoNewFault(session, initial, ids, () => false)).map(({ diagnostic }) => diagnostic);
 }
 
@@ -102,7 +103,7 @@ export async function checkIntake(
   );
   for (const { diagnostic, isOld } of faults) {
     const { subject } = diagnostic;
-    const text = `${formatDiagnostic(diagnostic)}.`;
+    const text = `${formatFinding(diagnostic)}.`;
     if (!isOld && ids.includes(subject) && checksIntake(healthCheckOf(view.cib, subject)))
       throw new PacemakerError("cluster", `${resourceId}: ${text}`);
     session.reporter.warnOnce(subject, isOld ? `this fault was there before this update: ${text}` : text);

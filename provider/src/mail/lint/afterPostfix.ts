@@ -62,11 +62,11 @@ export function findLateServers(
     if (!use) return [];
     const entry = `{ unit: ${JSON.stringify(shortUnitName(member.unit ?? ""))}, resourceId: "${member.id}" }`;
     return {
-      object: member.id,
-      why:
+      subject: member.id,
+      text:
         `It starts after ${service} and stops before it, but Postfix uses it as a ${use.role} (${use.setting}): ` +
         `during each start and move, ${consequences[use.role]}.`,
-      otherwise:
+      advice:
         `Declare it with requires: [${entry}] on the SmtpStack, instead of as a resource in "members". ` +
         `In any other group, list it before ${service}.`,
     };

@@ -18,6 +18,7 @@ import { instanceRunBy } from "../model/stacks";
 import { defaultQueueDirectory, findSpool } from "../spool/model/locate";
 import { afterPostfixRule, findMembersAfterPostfix } from "./afterPostfix";
 import { probePostfix, systemdInstanceOf, type MailEvidence, type MailNodeSnapshot } from "./evidence";
+import { fixCommand } from "../../common/finding";
 
 export const mailLint: ServiceLint = {
   collect: async (session, evidence): Promise<Partial<MailEvidence>> => ({
@@ -48,11 +49,11 @@ function findUnansweredAddresses(evidence: MailEvidence): LintProblem[] {
     return groupNodesByValue(evidence, listenProblems).map(([value, on]) => {
       const [reason, parameter, folder] = JSON.parse(value) as [string, string, string];
       return {
-        object: primitive.id,
-        why: `On ${on.join(", ")}, Postfix does not answer at the address: ${reason}.`,
-        command: formatPostfixCommand(instance, folder, `postconf -e ${parameter}=all`),
-        on,
-        otherwise: `The change takes effect when Postfix is restarted ("pcs resource restart ${primitive.id}"). Or declare the parameter in "postfix".`,
+        subject: primitive.id,
+        text: `On ${on.join(", ")}, Postfix does not answer at the address: ${reason}.`,
+        remedy: fixCommand(formatPostfixCommand(instance, folder, `postconf -e ${parameter}=all`)),
+        nodes: on,
+        advice: `The change takes effect when Postfix is restarted ("pcs resource restart ${primitive.id}"). Or declare the parameter in "postfix".`,
       };
     });
   });
@@ -87,9 +88,9 @@ function findPostfixDifferences(evidence: MailEvidence): LintProblem[] {
     return lines.length === 0
       ? []
       : {
-          object: service?.id ?? "postfix",
-          why: `Postfix's configuration differs between the nodes, so behavior may change after a failover: ${lines.join(". ")}.`,
-          otherwise: `${adviseOnDifferences(differences, `Make the configurations identical manually, declare the settings in "postfix", or accept them with "verifySync: false"`)}.`,
+          subject: service?.id ?? "postfix",
+          text: `Postfix's configuration differs between the nodes, so behavior may change after a failover: ${lines.join(". ")}.`,
+          advice: `${adviseOnDifferences(differences, `Make the configurations identical manually, declare the settings in "postfix", or accept them with "verifySync: false"`)}.`,
         };
   });
 }
@@ -99,11 +100,11 @@ function findOpenRelays({ relaying = [] }: MailEvidence): LintProblem[] {
     const nodes = [...byNode.keys()].filter((node) => byNode.get(node)?.faults.length).sort();
     if (nodes.length === 0) return [];
     return {
-      object: service,
-      why:
+      subject: service,
+      text:
         `It relays for outsiders on ${nodes.join(", ")}, so anybody who reaches it can send spam through it. ` +
         `${byNode.get(nodes[0]!)!.faults[0]}.`,
-      otherwise:
+      advice:
         "List only your own networks in mynetworks, or in relayFrom of a MailRelay, and let smtpd_relay_restrictions " +
         "permit only those and logins before reject_unauth_destination.",
     };
@@ -119,18 +120,18 @@ function findUnsafeSpools(evidence: MailEvidence): LintProblem[] {
     const problems: LintProblem[] = [];
     if (isFalse(fencing.value) && votingNodeNames(evidence).length > 1)
       problems.push({
-        object: spool.id,
-        why:
+        subject: spool.id,
+        text:
           `It holds the queue of ${service.id}, and ${fencing.name} is false: a node that stops answering may still write ` +
           `to the queue while the next one mounts it, which destroys the queue.`,
-        otherwise: `Define a fencing device for every node, and set ${fencing.name} to true.`,
+        advice: `Define a fencing device for every node, and set ${fencing.name} to true.`,
       });
     if (withLaterGroupMembers(evidence.cib, service.id).includes(spool.id))
       problems.push({
-        object: spool.id,
-        why: `It holds the queue of ${service.id}, but starts after it: the mount hides the queue of the running Postfix.`,
-        command: `pcs resource group add ${spool.group} ${spool.id} --before ${service.id}`,
-        otherwise: `In a program, list it before ${service.id} in the members of the group.`,
+        subject: spool.id,
+        text: `It holds the queue of ${service.id}, but starts after it: the mount hides the queue of the running Postfix.`,
+        remedy: fixCommand(`pcs resource group add ${spool.group} ${spool.id} --before ${service.id}`),
+        advice: `In a program, list it before ${service.id} in the members of the group.`,
       });
     return problems;
   });

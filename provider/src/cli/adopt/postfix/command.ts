@@ -33,7 +33,7 @@ export async function adoptPostfixServer(
   return {
     program,
     listing: formatListing(name, adopted, [...secrets.keys()]),
-    isComplete: adopted.notes.every(({ topic }) => topic !== "missing"),
+    isComplete: adopted.notes.every(({ code }) => code !== "missing"),
   };
 }
 

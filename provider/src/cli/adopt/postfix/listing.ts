@@ -5,7 +5,7 @@ import { maintainedTableHint } from "../../../mail/configuration/model/maintaine
 import type { AdoptedPostfix } from ".";
 import type { Note } from "./note";
 
-const headings: Readonly<Record<Note["topic"], string>> = {
+const headings: Readonly<Record<Note["code"], string>> = {
   package: "Packages that each node needs besides postfix:",
   service: "Services that Postfix needs:",
   other: "Each node also needs:",
@@ -22,7 +22,7 @@ export function formatListing(
   secretKeys: readonly string[],
 ): string {
   const sections = Object.entries(headings).map(([topic, heading]) => {
-    const own = notes.filter((one) => one.topic === topic && !(topic === "package" && one.subject === "postfix"));
+    const own = notes.filter((one) => one.code === topic && !(topic === "package" && one.subject === "postfix"));
     const texts = groupEntries(own.map(({ subject, text }): [string, string] => [subject, text]));
     const lines = [...texts].map(([subject, list]) => `- ${subject}: ${[...new Set(list)].join(" ")}`);
     return lines.length === 0 ? [] : [heading, ...lines];

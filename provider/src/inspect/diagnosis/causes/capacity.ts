@@ -5,7 +5,8 @@ import { isTrue, primitivesIn } from "../../../pacemaker/model/placement";
 import { infinityScore, formatScore, parseScore } from "../../../pacemaker/model/score";
 import { child, children } from "../../../pacemaker/model/xml";
 import { joinWithAnd, outermostResourceOf, type Evidence, type NodeCause } from "./evidence";
-import { inlineRemedy, subjectIs, type Diagnostic } from "../diagnostic";
+import type { Diagnostic } from "../diagnostic";
+import { subjectIs, inlineRemedy } from "../../../common/finding";
 import { clearHistoryRemedy } from "./failedStop";
 
 /** Returns the nodes whose `#health` attributes add up to a negative score under the `node-health-strategy`. */

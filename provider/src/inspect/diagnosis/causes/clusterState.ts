@@ -3,7 +3,8 @@ import { isFencingDevice, type Cib } from "../../../pacemaker/model/cib";
 import { isTrue, parsePlacement } from "../../../pacemaker/model/placement";
 import { findProperty } from "../../../pacemaker/model/propertyNames";
 import type { ClusterStatus } from "../../../pacemaker/model/status";
-import { commandRemedy, inlineRemedy, parenthesizedRemedy, type Diagnostic } from "../diagnostic";
+import type { Diagnostic } from "../diagnostic";
+import { commandRemedy, parenthesizedRemedy, inlineRemedy } from "../../../common/finding";
 import { isInTransientStandby, unstandbyCommand, type Evidence } from "./evidence";
 
 /** Describes the effect of each `no-quorum-policy` that does not stop all resources. */

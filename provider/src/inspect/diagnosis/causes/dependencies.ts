@@ -11,7 +11,8 @@ import {
 } from "../../../pacemaker/model/constraintIndex";
 import { referencedSubjects, type ConfigurationEvidence } from "../../../pacemaker/model/locations";
 import { joinWithAnd, activeNodesOf, findStoppedPart, type Evidence, type NodeCause } from "./evidence";
-import { commandRemedy, formatDiagnostic, inlineRemedy, subjectIs, type Diagnostic, type Remedy } from "../diagnostic";
+import type { Diagnostic } from "../diagnostic";
+import { subjectIs, commandRemedy, inlineRemedy, formatFinding, type Remedy } from "../../../common/finding";
 
 /** The action of the dependent resource that a constraint restricts. */
 export type TargetAction = "start" | "promote";
@@ -192,7 +193,7 @@ export function diagnoseFreezingTickets(evidence: ConfigurationEvidence, subject
 
 /** Returns the result of `diagnoseFreezingTickets` as lines for an error message. */
 export function explainFreezingTickets(evidence: ConfigurationEvidence, subjects: readonly string[]): string[] {
-  return diagnoseFreezingTickets(evidence, subjects).map(formatDiagnostic);
+  return diagnoseFreezingTickets(evidence, subjects).map(formatFinding);
 }
 
 interface MissingTicket {

@@ -2,7 +2,8 @@
 import { unitOfAgent } from "../../../pacemaker/model/managers";
 import type { ClusterStatus } from "../../../pacemaker/model/status";
 import { quoteArgv } from "../../../common/quote";
-import { commandRemedy, subjectIs, inlineRemedy, type Diagnostic, type Remedy } from "../diagnostic";
+import type { Diagnostic } from "../diagnostic";
+import { subjectIs, commandRemedy, inlineRemedy, type Remedy } from "../../../common/finding";
 import { isPending, type UnsettledUnit } from "../../../pacemaker/model/history";
 import { primitivesIn, resourceAndAncestors, type Placement } from "../../../pacemaker/model/placement";
 import { fullUnitName } from "../../../pacemaker/model/unit";

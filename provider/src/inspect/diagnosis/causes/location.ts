@@ -15,7 +15,8 @@ import {
   type ConfigurationEvidence,
 } from "../../../pacemaker/model/locations";
 import { joinWithAnd, type Evidence, type NodeCause } from "./evidence";
-import { commandRemedy, operatorRemedy, subjectIs, type Diagnostic, type Remedy } from "../diagnostic";
+import type { Diagnostic } from "../diagnostic";
+import { subjectIs, commandRemedy, operatorRemedy, type Remedy } from "../../../common/finding";
 import { isCurrentFilesRule } from "../../../pacemaker/model/constraints";
 import { closedGates, gateAttribute } from "../../../pacemaker/model/gate";
 

@@ -36,15 +36,15 @@ import {
   diagnoseStoppingSettings,
   diagnoseUnmanaged,
 } from "./settings";
+import type { Diagnostic } from "../diagnostic";
 import {
-  commandRemedy,
-  inlineRemedy,
-  parenthesizedRemedy,
   subjectIs,
-  uniqueDiagnostics,
+  commandRemedy,
+  parenthesizedRemedy,
+  inlineRemedy,
   withoutRemedy,
-  type Diagnostic,
-} from "../diagnostic";
+  uniqueFindings,
+} from "../../../common/finding";
 import { groupEntries } from "../../../common/groups";
 import { clearHistoryRemedy } from "./failedStop";
 
@@ -57,7 +57,7 @@ export function findReasonsNotStarted(evidence: Evidence, resources: readonly st
   const diagnostics = [...visited].flatMap((id) =>
     findStoppedPart(evidence, id) !== undefined ? diagnoseStopped(evidence, id, visited) : diagnoseFrozen(evidence, id),
   );
-  return uniqueDiagnostics([...diagnoseUnusableNodes(evidence), ...diagnostics]);
+  return uniqueFindings([...diagnoseUnusableNodes(evidence), ...diagnostics]);
 }
 
 /** Diagnoses why Pacemaker does not act on an active resource, apart from maintenance mode and `is-managed=false`. */

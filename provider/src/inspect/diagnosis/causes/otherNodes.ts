@@ -10,7 +10,8 @@ import { listColocations } from "./dependencies";
 import { findPreferences } from "./location";
 import { diagnoseCloneLimits } from "./settings";
 import { findNodeCauses, diagnoseUnusableNodes } from "./notStarted";
-import { commandRemedy, subjectIs, uniqueDiagnostics, withoutRemedy, type Diagnostic } from "../diagnostic";
+import type { Diagnostic } from "../diagnostic";
+import { subjectIs, commandRemedy, withoutRemedy, uniqueFindings } from "../../../common/finding";
 
 /** A node on which a resource does not run, and the reasons. */
 export interface OtherNode {
@@ -74,7 +75,7 @@ function diagnoseExclusion(
     }));
   // Another required resource may be absent only because it starts after the excluded one.
   const hasRoot = causes.some(({ roots }) => roots.length > 0);
-  const diagnostics = uniqueDiagnostics(
+  const diagnostics = uniqueFindings(
     causes.flatMap(({ diagnostic, roots }) => [
       hasRoot && diagnostic.remedy?.isLastResort ? withoutRemedy(diagnostic) : diagnostic,
       ...roots,

@@ -5,7 +5,8 @@ import { parseScore } from "../../../pacemaker/model/score";
 import { colocationCauses, diagnoseMissingTickets } from "./dependencies";
 import { joinWithAnd, activeNodesOf, placementSubjectsOf, type Evidence } from "./evidence";
 import { diagnosePromotionBans } from "./location";
-import { commandRemedy, subjectIs, type Diagnostic } from "../diagnostic";
+import type { Diagnostic } from "../diagnostic";
+import { subjectIs, commandRemedy } from "../../../common/finding";
 
 /** Returns the online nodes that run an instance. The status still lists the instances of a lost node. */
 function onlineInstanceNodes(evidence: Evidence, id: string, role?: string): string[] {

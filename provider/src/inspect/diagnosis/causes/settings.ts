@@ -9,7 +9,8 @@ import {
 import { stagedMark } from "../../../pacemaker/model/markNames";
 import { resourceAndAncestors, isFalse, isTrue } from "../../../pacemaker/model/placement";
 import { joinWithAnd, pcsCommandFor, usableNodes, type Evidence } from "./evidence";
-import { commandRemedy, inlineRemedy, operatorRemedy, subjectIs, type Diagnostic } from "../diagnostic";
+import type { Diagnostic } from "../diagnostic";
+import { subjectIs, commandRemedy, operatorRemedy, inlineRemedy } from "../../../common/finding";
 
 /** Diagnoses the settings that keep a resource stopped: `target-role`, a limit of its clone, or a shutdown lock. */
 export function diagnoseStoppingSettings(evidence: Evidence, id: string): Diagnostic[] {

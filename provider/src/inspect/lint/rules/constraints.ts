@@ -2,7 +2,7 @@
  * Lint rules for constraints: leftovers of manual moves, and missing or incomplete order and colocation constraints.
  */
 import { managedIpAddress } from "../../../pacemaker/model/addresses";
-import { isFencingDevice } from "../../../pacemaker/model/cib";
+import { isFencingDevice, type Cib } from "../../../pacemaker/model/cib";
 import { asTemporaryConstraint, type Constraint } from "../../../pacemaker/model/constraints";
 import { isCloneOrBundle, resolveMeta } from "../../../pacemaker/model/inherited";
 import { listUnitManagers } from "../../../pacemaker/model/managers";
@@ -10,8 +10,9 @@ import { isFalse, isTrue, primitivesIn, resolveResourceIds } from "../../../pace
 import { evaluateRule } from "../../../pacemaker/model/rule";
 import { infinityScore, parseScore } from "../../../pacemaker/model/score";
 import { descendants } from "../../../pacemaker/model/xml";
-import { memoizePerEvidence, type LintEvidence, type LintProblem, type LintRule } from "../evidence";
+import type { LintEvidence, LintRule } from "../evidence";
 import { isOrderedBefore, areLinkedByConstraint, colocatedSets, isColocated, topLevelIdOf } from "../links";
+import { fixCommand } from "../../../common/finding";
 
 export const constraintRules = {
   "leftover-move": (evidence) =>
@@ -22,19 +23,19 @@ export const constraintRules = {
       const { rsc = "", node = "a node", score } = attributes;
       if (by === "provider")
         return {
-          object: rsc,
-          why: `It is held in place by the constraint ${id}, which a failed "pulumi up" or "pulumi destroy" left behind. The next run removes it.`,
-          command: end,
+          subject: rsc,
+          text: `It is held in place by the constraint ${id}, which a failed "pulumi up" or "pulumi destroy" left behind. The next run removes it.`,
+          remedy: fixCommand(end),
         };
       // In pcs 0.12, `pcs resource clear` does not accept a fencing device.
       const command = isFencingDevice(evidence.cib.primitives.get(rsc)) ? `pcs constraint delete ${id}` : end;
       const isBan = parseScore(score) < 0 || /^cli-(ban|standby)-/.test(id);
       return {
-        object: rsc,
-        why: isBan
+        subject: rsc,
+        text: isBan
           ? `It can no longer run on ${node}, even if all other nodes fail: a manual move or ban left the constraint ${id} behind.`
           : `It moves back to ${node} whenever it can: a manual move left the constraint ${id} behind.`,
-        command,
+        remedy: fixCommand(command),
       };
     }),
 
@@ -46,9 +47,9 @@ export const constraintRules = {
       return node === undefined || isPossibleNode(evidence, node)
         ? []
         : {
-            object: id,
-            why: `It has no effect: it controls where ${rsc} may run, but the node ${node} does not exist.`,
-            command: `pcs constraint delete ${id}`,
+            subject: id,
+            text: `It has no effect: it controls where ${rsc} may run, but the node ${node} does not exist.`,
+            remedy: fixCommand(`pcs constraint delete ${id}`),
           };
     }),
 
@@ -61,11 +62,11 @@ export const constraintRules = {
       return isTrue(resolveMeta(placement, then, "interleave", now)?.value)
         ? []
         : {
-            object: then,
-            why:
+            subject: then,
+            text:
               `When ${first} stops on one node, ${then} stops on every node, because it waits for all instances of ${first}: its ` +
               `interleave is not true.`,
-            command: `pcs resource meta ${then} interleave=true`,
+            remedy: fixCommand(`pcs resource meta ${then} interleave=true`),
           };
     }),
 
@@ -78,14 +79,14 @@ export const constraintRules = {
       const isCloned = isCloneOrBundle(evidence.placement.objects.get(service)!);
       const [first, then] = isCloned ? [service, address] : [address, service];
       return {
-        object: constraint.id,
-        why:
+        subject: constraint.id,
+        text:
           `${address} and ${service} are on one node, but start and stop there in any order: ` +
           (isCloned
             ? `the address may be active before the service answers.`
             : `the service may start without its address, and lose it before it has stopped.`),
-        command: `pcs constraint order ${first} then ${then}`,
-        otherwise: `Or declare an OrderConstraint, or "after" on ${then}.`,
+        remedy: fixCommand(`pcs constraint order ${first} then ${then}`),
+        advice: `Or declare an OrderConstraint, or "after" on ${then}.`,
       };
     }),
 
@@ -104,15 +105,15 @@ export const constraintRules = {
       );
       if (!hasOnlyAddresses || isColocated(evidence, address)) return [];
       return {
-        object: constraint.id,
-        why: `${service} starts after ${address}, but may run on a different node: an order constraint does not keep them together, and no other service is colocated with that address.`,
-        command: `pcs constraint colocation add ${service} with ${address}`,
-        otherwise: `Or declare a ColocationConstraint, or a ResourceGroup of both.`,
+        subject: constraint.id,
+        text: `${service} starts after ${address}, but may run on a different node: an order constraint does not keep them together, and no other service is colocated with that address.`,
+        remedy: fixCommand(`pcs constraint colocation add ${service} with ${address}`),
+        advice: `Or declare a ColocationConstraint, or a ResourceGroup of both.`,
       };
     }),
 
   "no-stop-order": (evidence) =>
-    evidence.cib.constraints.flatMap(({ kind, id, isPlain, attributes }): LintProblem[] => {
+    evidence.cib.constraints.flatMap(({ kind, id, isPlain, attributes }) => {
       const { first = "", then = "", symmetrical } = attributes;
       const isStart =
         (attributes["first-action"] ?? "start") === "start" && (attributes["then-action"] ?? "start") === "start";
@@ -125,14 +126,12 @@ export const constraintRules = {
         firstTopLevelId !== undefined &&
         thenTopLevelId !== undefined &&
         areLinkedByConstraint(evidence, "colocation", firstTopLevelId, thenTopLevelId)
-        ? [
-            {
-              object: id,
-              why: `${first} may be stopped while ${then} still uses it: with symmetrical=false, the order applies only to starts.`,
-              command: `cibadmin --modify --xml-text '<rsc_order id="${id}" symmetrical="true"/>'`,
-              otherwise: `Or remove "symmetrical" from the OrderConstraint.`,
-            },
-          ]
+        ? {
+            subject: id,
+            text: `${first} may be stopped while ${then} still uses it: with symmetrical=false, the order applies only to starts.`,
+            remedy: fixCommand(`cibadmin --modify --xml-text '<rsc_order id="${id}" symmetrical="true"/>'`),
+            advice: `Or remove "symmetrical" from the OrderConstraint.`,
+          }
         : [];
     }),
 } satisfies Record<string, LintRule>;
@@ -180,10 +179,10 @@ function containsAddress({ cib, placement }: LintEvidence, topLevelId: string): 
 /**
  * Returns the ids of the primitives that run a service, either through a systemd unit or by starting a daemon directly.
  */
-const serviceResourceIds = memoizePerEvidence(({ cib }) => new Set(listUnitManagers(cib, "").map(({ id }) => id)));
+const findServiceIds = (cib: Cib): Set<string> => new Set(listUnitManagers(cib, "").map(({ id }) => id));
 
-function runsService(evidence: LintEvidence, topLevelId: string): boolean {
-  return primitivesIn(evidence.placement, topLevelId).some((id) => serviceResourceIds(evidence).has(id));
+function runsService({ cib, placement }: LintEvidence, topLevelId: string): boolean {
+  return primitivesIn(placement, topLevelId).some((id) => cib.memo(findServiceIds, cib).has(id));
 }
 
 /** Returns the top-level resources that run a service, and those that are colocated with them. */

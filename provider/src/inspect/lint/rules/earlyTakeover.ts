@@ -21,23 +21,22 @@ import { findProperty } from "../../../pacemaker/model/propertyNames";
 import { findResourcesThatNeedFencing } from "../../../pacemaker/model/startupFencing";
 import { findTiedIds } from "../../../mail/queues/model/drainTies";
 import { votingNodeNames, type LintEvidence, type LintProblem, type LintRule } from "../evidence";
+import { fixCommand } from "../../../common/finding";
 
 export const earlyTakeoverRules = {
   "unsafe-takeover": (evidence) => [
-    ...earlyAddresses(evidence).flatMap((address): LintProblem[] => {
+    ...earlyAddresses(evidence).flatMap((address) => {
       const { quorumFlags = [], placement } = evidence;
       const storage = tiedPrimitives(evidence, address).find(isStorage);
       const reason = storage
         ? describeStorage(storage.id)
         : describeOpenSplit(votingNodeNames(evidence).length, quorumFlags, placement.properties["no-quorum-policy"]);
       if (reason === undefined) return [];
-      return [
-        {
-          object: address.id,
-          why: `It moves before a lost node is fenced, but ${reason}.`,
-          otherwise: `Remove "waitForFencing: false" from the program.`,
-        },
-      ];
+      return {
+        subject: address.id,
+        text: `It moves before a lost node is fenced, but ${reason}.`,
+        advice: `Remove "waitForFencing: false" from the program.`,
+      };
     }),
     ...findUnfencedStarts(evidence),
   ],
@@ -74,9 +73,9 @@ function findWaitingMembers(evidence: LintEvidence, address: Primitive): LintPro
     .filter((one) => one.group !== undefined || (one.isAlone && ordered.has(one.id)))
     .filter((one) => waits(evidence, one) && !isStorage(one) && !isFencingDevice(one) && !isPackageAgent(one))
     .map((one) => ({
-      object: one.id,
-      why: `It waits for the fencing of a lost node, and can make ${address.id} wait too.`,
-      otherwise: !one.agent.endsWith(":IPaddr2")
+      subject: one.id,
+      text: `It waits for the fencing of a lost node, and can make ${address.id} wait too.`,
+      advice: !one.agent.endsWith(":IPaddr2")
         ? `If it may run on two nodes for a while, give it the meta attribute requires=quorum.`
         : `Give its FloatingIp "waitForFencing: false"${detectsDuplicate(one.options) ? `, and the option "nodad: true", which restarts it` : ""}.`,
     }));
@@ -89,9 +88,9 @@ function findThrottle({ placement }: LintEvidence): LintProblem[] {
   if (percent === 0 || percent >= unthrottledPercent / 10) return [];
   return [
     {
-      object: "cluster",
-      why: `With load-threshold=${threshold}, a busy cluster runs one action at a time, so a takeover waits for the fencing.`,
-      command: "pcs property unset load-threshold",
+      subject: "cluster",
+      text: `With load-threshold=${threshold}, a busy cluster runs one action at a time, so a takeover waits for the fencing.`,
+      remedy: fixCommand("pcs property unset load-threshold"),
     },
   ];
 }
@@ -102,10 +101,10 @@ function findRetriedDevices({ cib, placement, now }: LintEvidence): LintProblem[
     if (!timeout || !parseDuration(timeout.value)) return [];
     return [
       {
-        object: id,
-        why: `While it is out of reach, Pacemaker tries to start it after each failure-timeout, and any failover waits for that start.`,
-        ...(timeout.by === "itself" && { command: commandToRemoveMeta(timeout, "failure-timeout") }),
-        otherwise: `In a program, give it no failure-timeout, or one of 0. A stopped device still fences.`,
+        subject: id,
+        text: `While it is out of reach, Pacemaker tries to start it after each failure-timeout, and any failover waits for that start.`,
+        ...(timeout.by === "itself" && { remedy: fixCommand(commandToRemoveMeta(timeout, "failure-timeout")) }),
+        advice: `In a program, give it no failure-timeout, or one of 0. A stopped device still fences.`,
       },
     ];
   });
@@ -116,9 +115,9 @@ function findUnfencedStarts({ cib, placement: { properties } }: LintEvidence): L
   const isFencingOn = !isFalse(findProperty(properties, "stonith-enabled").value);
   if (!cib.ids.has(startupMarkId) || !isFalse(properties["startup-fencing"]) || !isFencingOn) return [];
   return findResourcesThatNeedFencing(cib).map((id) => ({
-    object: id,
-    why: `It needs fencing, but "waitForFencing: false" has turned off the fencing of a node that is missing when the cluster starts.`,
-    command: `cibadmin --delete --xpath '//nvpair[@id="${startupMarkId}"]'`,
+    subject: id,
+    text: `It needs fencing, but "waitForFencing: false" has turned off the fencing of a node that is missing when the cluster starts.`,
+    remedy: fixCommand(`cibadmin --delete --xpath '//nvpair[@id="${startupMarkId}"]'`),
   }));
 }
 
@@ -126,9 +125,9 @@ function findDelayedStart({ cib, placement }: LintEvidence): LintProblem[] {
   if (!lacksStartupMark(cib) || placement.properties["startup-fencing"] !== undefined) return [];
   return [
     {
-      object: "cluster",
-      why: `If it starts while a node is missing, it waits for the fencing of that node, although no resource needs that.`,
-      otherwise: `Run "pulumi up --refresh".`,
+      subject: "cluster",
+      text: `If it starts while a node is missing, it waits for the fencing of that node, although no resource needs that.`,
+      advice: `Run "pulumi up --refresh".`,
     },
   ];
 }

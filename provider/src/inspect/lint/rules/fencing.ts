@@ -33,9 +33,9 @@ export const fencingDeviceRules = {
     ).map((shared) => {
       const { problem, advice } = describeSharedMachine(shared);
       return {
-        object: shared.devices[0]!.id,
-        why: `${problem}: fencing one of these nodes may switch off another one, and counts as a success.`,
-        otherwise: advice,
+        subject: shared.devices[0]!.id,
+        text: `${problem}: fencing one of these nodes may switch off another one, and counts as a success.`,
+        advice,
       };
     }),
 
@@ -44,9 +44,9 @@ export const fencingDeviceRules = {
       faultsOf(trial)
         .filter(({ isRoot }) => isRoot)
         .map((fault) => ({
-          object: trial.device.id,
-          why: `It could not fence ${fault.node} now: ${describeFailure(trial.device, fault)}.`,
-          otherwise: trial.isDown
+          subject: trial.device.id,
+          text: `It could not fence ${fault.node} now: ${describeFailure(trial.device, fault)}.`,
+          advice: trial.isDown
             ? "Check the device, the network to it, and its address and password."
             : `Check the plug of ${fault.node}: in "hosts" of a StonithDevice, or in pcmk_host_map.`,
         })),
@@ -59,7 +59,7 @@ export const fencingDeviceRules = {
       .filter(misusesWatchdogName)
       .map((device) => {
         const { problem, advice } = describeWatchdogMisuse(device);
-        return { object: device.id, why: `${problem}.`, otherwise: advice };
+        return { subject: device.id, text: `${problem}.`, advice };
       }),
 
   "watchdog-level": (evidence) =>
@@ -91,11 +91,11 @@ function findBannedDevices(evidence: LintEvidence): LintProblem[] {
     if (missed.length === 0) return [];
     const [only] = allowed.get(device.id)!;
     return {
-      object: device.id,
-      why:
+      subject: device.id,
+      text:
         `It cannot fence ${missed.join(", ")}, because ${only === undefined ? "no node may run it" : `only ${only} may run it`}. ` +
         `A lost node has to be fenced by another node.`,
-      otherwise: isFalse(placement.properties["symmetric-cluster"])
+      advice: isFalse(placement.properties["symmetric-cluster"])
         ? `Give it a location constraint with a score of 0 or more for each other node, because symmetric-cluster is false.`
         : `Remove the location constraints that keep it from the other nodes. Any negative score does that.`,
     };
@@ -108,13 +108,13 @@ function findWatchdogLevelProblem(
 ): LintProblem | undefined {
   if (!isFencedByWatchdog(placement))
     return {
-      object: id,
-      why: `This level never succeeds: it needs the device "watchdog", but the cluster does not fence by watchdog.`,
-      otherwise: `Give the Cluster the input "watchdog", or remove the level.`,
+      subject: id,
+      text: `This level never succeeds: it needs the device "watchdog", but the cluster does not fence by watchdog.`,
+      advice: `Give the Cluster the input "watchdog", or remove the level.`,
     };
-  const otherwise = `Give "watchdog" a level of its own, after all others.`;
+  const advice = `Give "watchdog" a level of its own, after all others.`;
   const shared = explainSharedWatchdogLevel(devices);
-  if (shared) return { object: id, why: `${shared}.`, otherwise };
+  if (shared) return { subject: id, text: `${shared}.`, advice };
   const skipping = placement.nodes
     .map(({ name }) => name)
     .filter((node) => {
@@ -123,9 +123,9 @@ function findWatchdogLevelProblem(
     });
   if (skipping.length === 0) return undefined;
   return {
-    object: id,
-    why: `Pacemaker skips this level if ${skipping.join(" or ")} is lost: it waits for the watchdog only in the last level.`,
-    otherwise,
+    subject: id,
+    text: `Pacemaker skips this level if ${skipping.join(" or ")} is lost: it waits for the watchdog only in the last level.`,
+    advice,
   };
 }
 
@@ -140,9 +140,9 @@ export const watchdogFallbackRules = {
     return [...new Set(reasons.flatMap(({ reason }) => reason ?? []))].map((reason): LintProblem => {
       const nodes = reasons.filter((one) => one.reason === reason).map(({ node }) => node);
       return {
-        object: "cluster",
-        why: `If the device of ${nodes.join(", ")} is out of reach, the watchdog may never be used, and the fencing fails: ${reason}.`,
-        otherwise:
+        subject: "cluster",
+        text: `If the device of ${nodes.join(", ")} is out of reach, the watchdog may never be used, and the fencing fails: ${reason}.`,
+        advice:
           `Give each node a fencing level with its device, and a last one with only "watchdog". Set stonith-timeout to ` +
           `${sufficientTimeout(wait)}s, and remove pcmk_reboot_timeout. If several devices come first, give each a ` +
           `pcmk_reboot_timeout and a pcmk_off_timeout that add up to that time. See fencing.ts of examples/from-scratch.`,

@@ -27,6 +27,7 @@ import {
   type LintRule,
 } from "../evidence";
 import { gatedMembers } from "../../../pacemaker/model/gateObstacles";
+import { fixCommand } from "../../../common/finding";
 
 export const nodeRules = {
   "enabled-unit": (evidence) => {
@@ -55,37 +56,35 @@ export const nodeRules = {
       return groupNodesByValue(evidence, enabledUnits).map(([value, on]) => {
         const [name, command] = JSON.parse(value) as [string, string];
         return {
-          object: manager.id,
-          why: `Its unit ${name} is enabled on ${on.join(", ")}: it starts there at boot, in addition to the instance that the cluster runs.`,
-          command,
-          on,
+          subject: manager.id,
+          text: `Its unit ${name} is enabled on ${on.join(", ")}: it starts there at boot, in addition to the instance that the cluster runs.`,
+          remedy: fixCommand(command),
+          nodes: on,
         };
       });
     });
   },
 
   "short-stop": (evidence) =>
-    servicePrimitives(evidence).flatMap((primitive): LintProblem[] => {
+    servicePrimitives(evidence).flatMap((primitive) => {
       const timeout = stopTimeout(evidence, primitive);
       const timeoutMs = parseDuration(timeout ?? "");
       // No Pacemaker timeout is long enough for a unit that systemd never kills. "unlimited-stop" reports that.
       const systemdTimeoutMs = Math.max(...systemdStopLimits(evidence, primitive).map(({ limitMs }) => limitMs));
       if (!timeoutMs || !(systemdTimeoutMs > timeoutMs) || systemdTimeoutMs === Infinity) return [];
       const seconds = Math.ceil(systemdTimeoutMs / 1000);
-      return [
-        {
-          object: primitive.id,
-          why:
-            `A slow stop gets its node fenced, or leaves it blocked if there is no fencing: Pacemaker gives up after ${timeout}, and ` +
-            `systemd would kill it only after ${seconds} s.`,
-          ...updateOperationCommand(
-            primitive,
-            primitive.operations.find((operation) => operation.name === "stop"),
-            `op stop timeout=${seconds + 10}s`,
-          ),
-          otherwise: `Or declare the timeout in "timeouts" or "operations"; or have systemd kill it earlier, with TimeoutStopSec= in a drop-in of the unit.`,
-        },
-      ];
+      return {
+        subject: primitive.id,
+        text:
+          `A slow stop gets its node fenced, or leaves it blocked if there is no fencing: Pacemaker gives up after ${timeout}, and ` +
+          `systemd would kill it only after ${seconds} s.`,
+        ...updateOperationCommand(
+          primitive,
+          primitive.operations.find((operation) => operation.name === "stop"),
+          `op stop timeout=${seconds + 10}s`,
+        ),
+        advice: `Or declare the timeout in "timeouts" or "operations"; or have systemd kill it earlier, with TimeoutStopSec= in a drop-in of the unit.`,
+      };
     }),
 
   "no-network": (evidence) => {
@@ -98,7 +97,7 @@ export const nodeRules = {
         snapshot.addresses.filter(({ ip }) => !clusterAddresses.has(canonicalAddress(ip))),
       ),
     }));
-    return addressResources.flatMap(({ primitive, ip }): LintProblem[] => {
+    return addressResources.flatMap(({ primitive, ip }) => {
       // If `nic` is set, the address may intentionally be the only one of its network on that interface.
       if (primitive.options.nic !== undefined || isHostRoute(primitive, ip)) return [];
       const missing = nodes.filter(
@@ -106,18 +105,16 @@ export const nodeRules = {
       );
       if (missing.length === 0) return [];
       const names = missing.map(({ node }) => node).sort();
-      return [
-        {
-          object: primitive.id,
-          why: `${ip} is not in any network of ${names.join(", ")}, so it cannot start there, or is unreachable there.`,
-          otherwise: `Correct the address ("ip"), or give its interface and prefix ("nic", "cidrNetmask").`,
-        },
-      ];
+      return {
+        subject: primitive.id,
+        text: `${ip} is not in any network of ${names.join(", ")}, so it cannot start there, or is unreachable there.`,
+        advice: `Correct the address ("ip"), or give its interface and prefix ("nic", "cidrNetmask").`,
+      };
     });
   },
 
   "address-elsewhere": (evidence) =>
-    findAddressResources(evidence).flatMap(({ primitive, ip }): LintProblem[] => {
+    findAddressResources(evidence).flatMap(({ primitive, ip }) => {
       const status = evidence.status.resources.get(primitive.id);
       if (!status || hasOperationInProgress(status)) return [];
       // A gate leaves the address to a missing node that still serves there.
@@ -146,7 +143,7 @@ export const nodeRules = {
 
   "address-twice": (evidence) => {
     const firstHolders = new Map<string, Primitive>();
-    return findAddressResources(evidence).flatMap(({ primitive, ip }): LintProblem[] => {
+    return findAddressResources(evidence).flatMap(({ primitive, ip }) => {
       // A link-local address needs to be unique only on its own interface.
       const nic = isLinkLocal(ip) ? primitive.options.nic : undefined;
       const key = JSON.stringify([canonicalAddress(ip), nic]);
@@ -159,16 +156,14 @@ export const nodeRules = {
       const isRunning = ({ id }: Primitive): boolean => (evidence.status.resources.get(id)?.nodes ?? []).length > 0;
       const [kept, duplicate] =
         isRunning(primitive) && !isRunning(firstHolder) ? [primitive, firstHolder] : [firstHolder, primitive];
-      return [
-        {
-          object: duplicate.id,
-          why: `${kept.id} also has the address ${ip}: if they run on different nodes, clients reach either node unpredictably.`,
-          // Do not suggest deleting a running resource: its stop would remove the address, even if the other resource
-          // uses it on the same node.
-          ...(isRunning(duplicate) ? {} : { command: `pcs resource delete ${duplicate.id}` }),
-          otherwise: `Or correct "ip" of one of them.`,
-        },
-      ];
+      return {
+        subject: duplicate.id,
+        text: `${kept.id} also has the address ${ip}: if they run on different nodes, clients reach either node unpredictably.`,
+        // Do not suggest deleting a running resource: its stop would remove the address, even if the other resource
+        // uses it on the same node.
+        ...(isRunning(duplicate) ? {} : { remedy: fixCommand(`pcs resource delete ${duplicate.id}`) }),
+        advice: `Or correct "ip" of one of them.`,
+      };
     });
   },
 } satisfies Record<string, LintRule>;
@@ -250,22 +245,22 @@ function isHostRoute({ options }: Primitive, ip: string): boolean {
  * Returns the problem to report if another machine uses a resource's address. The preview also reports it for an
  * address that is not created yet.
  */
-export function addressInUseProblem(object: string, ip: string): LintProblem {
+export function addressInUseProblem(subject: string, ip: string): LintProblem {
   return {
-    object,
-    why: `${ip} responds, although the cluster does not run it on any node: another machine has this address, and starting it would cause an address conflict.`,
-    otherwise: `Remove it from that machine ("ip neighbour show ${ip}" on a node shows its MAC address), or correct "ip".`,
+    subject,
+    text: `${ip} responds, although the cluster does not run it on any node: another machine has this address, and starting it would cause an address conflict.`,
+    advice: `Remove it from that machine ("ip neighbour show ${ip}" on a node shows its MAC address), or correct "ip".`,
   };
 }
 
 /** Returns the problem to report if a node has a cluster address although the resource does not run on that node. */
-function strayAddressProblem(object: string, { node, address }: { node: string; address: NodeAddress }): LintProblem {
+function strayAddressProblem(subject: string, { node, address }: { node: string; address: NodeAddress }): LintProblem {
   return {
-    object,
-    why: `${node} has ${address.ip} on ${address.nic}, but the cluster does not run it there: clients may reach the wrong node.`,
-    command: `ip address delete ${address.ip}/${address.prefix} dev ${address.nic}`,
-    on: [node],
-    otherwise: `Also remove it from that node's network configuration, if it is configured there.`,
+    subject,
+    text: `${node} has ${address.ip} on ${address.nic}, but the cluster does not run it there: clients may reach the wrong node.`,
+    remedy: fixCommand(`ip address delete ${address.ip}/${address.prefix} dev ${address.nic}`),
+    nodes: [node],
+    advice: `Also remove it from that node's network configuration, if it is configured there.`,
   };
 }
 
@@ -280,11 +275,11 @@ export function findVersionDifferences(evidence: LintEvidence): LintProblem[] {
     return values.length < 2
       ? []
       : {
-          object: item,
-          why: `It differs between the nodes, so behavior may change after a failover: ${values
+          subject: item,
+          text: `It differs between the nodes, so behavior may change after a failover: ${values
             .map(([value, on]) => `${value} on ${on.join(", ")}`)
             .join("; ")}.`,
-          otherwise: `Install the same package on each node; for a file that someone has changed, declare SynchronizedFiles.`,
+          advice: `Install the same package on each node; for a file that someone has changed, declare SynchronizedFiles.`,
         };
   });
 }

@@ -23,6 +23,7 @@ import {
 import { colocatedSets, hasPreferredNode } from "../links";
 import { isDisabled } from "../../../pacemaker/marks/staged";
 import { findMonitor } from "../../../pacemaker/plan/monitors";
+import { fixCommand } from "../../../common/finding";
 
 /**
  * Returns the longest time that the health check of a service takes to detect a failure, in milliseconds. Returns
@@ -59,10 +60,10 @@ export const resourceRules = {
           !topLevelIds.some((topLevelId) => isSticky(topLevelId) || hasPreferredNode(evidence, topLevelId)),
       )
       .map(([topLevelId = ""]) => ({
-        object: topLevelId,
-        why: `${topLevelId} may move back to a node that rejoins the cluster, which causes a second outage: its resource-stickiness is 0.`,
-        command: `pcs resource meta ${topLevelId} resource-stickiness=100`,
-        otherwise: `Or declare ResourceDefaults with "resource-stickiness": 100, for all resources.`,
+        subject: topLevelId,
+        text: `${topLevelId} may move back to a node that rejoins the cluster, which causes a second outage: its resource-stickiness is 0.`,
+        remedy: fixCommand(`pcs resource meta ${topLevelId} resource-stickiness=100`),
+        advice: `Or declare ResourceDefaults with "resource-stickiness": 100, for all resources.`,
       }));
   },
 
@@ -76,17 +77,18 @@ export const resourceRules = {
       if (hasFailureTimeout(evidence, id)) continue;
       const { by, isRuled } = threshold;
       const isFromTemplateOrRule = by === "template" || isRuled;
-      const object = isFromTemplateOrRule ? id : threshold.holder;
-      problems.set(object, {
-        object,
-        why:
+      const subject = isFromTemplateOrRule ? id : threshold.holder;
+      problems.set(subject, {
+        subject,
+        text:
           `${limit === 1 ? "One failure on a node bans" : `${limit} failures on a node, however far apart, ban`} it from that node permanently: ` +
           `migration-threshold is ${limit}, and no failure-timeout is set to expire failures.`,
-        command:
+        remedy: fixCommand(
           by === "defaults" && !isRuled
-            ? `pcs resource defaults set update ${object} meta failure-timeout=10min`
-            : `pcs resource meta ${object} failure-timeout=10min`,
-        otherwise: `Or declare "failure-timeout" where "migration-threshold" is declared.`,
+            ? `pcs resource defaults set update ${subject} meta failure-timeout=10min`
+            : `pcs resource meta ${subject} failure-timeout=10min`,
+        ),
+        advice: `Or declare "failure-timeout" where "migration-threshold" is declared.`,
       });
     }
     return [...problems.values()];
@@ -104,23 +106,28 @@ export const resourceRules = {
       const counts = barred.map((node) => formatScore(failCount(placement, node, id)));
       const [stop] = findFailedUnitStops(evidence.status, id);
       if (stop)
-        return { object: id, why: `${failedStopDiagnostic(stop).text}.`, command: stop.command, on: [stop.node] };
+        return {
+          subject: id,
+          text: `${failedStopDiagnostic(stop).text}.`,
+          remedy: fixCommand(stop.command),
+          nodes: [stop.node],
+        };
       const why = `It cannot move to ${names}, because it has failed there before (fail-count ${counts.join(", ")})`;
       const { isInline, text } = clearHistoryRemedy(placement, "cleanup", id);
       return isInline
-        ? { object: id, why: `${why}${text}.` }
-        : { object: id, why: `${why}.`, command: `pcs resource cleanup ${id}` };
+        ? { subject: id, text: `${why}${text}.` }
+        : { subject: id, text: `${why}.`, remedy: fixCommand(`pcs resource cleanup ${id}`) };
     });
   },
 
   "no-monitor": (evidence) =>
-    servicePrimitives(evidence).flatMap((primitive): LintProblem[] => {
+    servicePrimitives(evidence).flatMap((primitive) => {
       if (healthCheckDetectionMs(evidence, primitive) !== undefined) return [];
       const { id, operations } = primitive;
       const monitors = operations.filter(isRecurringMonitor);
       const active = monitors.filter(({ attributes }) => !isFalse(attributes.enabled));
       // Returns the command that gives the resource a working monitor. `role` is "" or " role=Promoted".
-      const addMonitorCommand = (role: string): Pick<LintProblem, "command"> => {
+      const addMonitorCommand = (role: string): Pick<LintProblem, "remedy"> => {
         // pcs refuses to add a second monitor for a role, even if the first one is inactive. Update that monitor
         // instead.
         const inactiveMonitor = operations.find(
@@ -131,7 +138,9 @@ export const resourceRules = {
             monitorsRole(operation, role !== ""),
         );
         if (!inactiveMonitor)
-          return { command: `pcs resource op add ${id} monitor interval=${unusedInterval(monitors)}${role}` };
+          return {
+            remedy: fixCommand(`pcs resource op add ${id} monitor interval=${unusedInterval(monitors)}${role}`),
+          };
         const attributes = { ...inactiveMonitor.attributes };
         for (const name of ["enabled", "role"] as const) delete attributes[name];
         const { timeout, role: existingRole } = inactiveMonitor.attributes;
@@ -147,28 +156,24 @@ export const resourceRules = {
       const promotable = isPromotable(evidence, id);
       const checksPromoted = promotable && active.some((monitor) => monitorsRole(monitor, true));
       if (!active.some((monitor) => monitorsRole(monitor, false)))
-        return [
-          {
-            object: id,
-            why: checksPromoted
-              ? "Pacemaker does not notice when an unpromoted instance fails: only the promoted instance is monitored."
-              : `Pacemaker does not notice when it fails: ${explainMissingMonitor(monitors, active)}.`,
-            ...addMonitorCommand(""),
-          },
-        ];
+        return {
+          subject: id,
+          text: checksPromoted
+            ? "Pacemaker does not notice when an unpromoted instance fails: only the promoted instance is monitored."
+            : `Pacemaker does not notice when it fails: ${explainMissingMonitor(monitors, active)}.`,
+          ...addMonitorCommand(""),
+        };
       return promotable && !checksPromoted
-        ? [
-            {
-              object: id,
-              why: "Pacemaker does not notice when its promoted instance fails: only the unpromoted instances are monitored.",
-              ...addMonitorCommand(" role=Promoted"),
-            },
-          ]
+        ? {
+            subject: id,
+            text: "Pacemaker does not notice when its promoted instance fails: only the unpromoted instances are monitored.",
+            ...addMonitorCommand(" role=Promoted"),
+          }
         : [];
     }),
 
   "slow-monitor": (evidence) =>
-    servicePrimitives(evidence).flatMap((service): LintProblem[] => {
+    servicePrimitives(evidence).flatMap((service) => {
       // A health check is evaluated together with the service that it checks. Our other agents detect no failure.
       if (isPackageAgent(service)) return [];
       const checkDetectionMs = healthCheckDetectionMs(evidence, service);
@@ -189,19 +194,17 @@ export const resourceRules = {
       const isInTime = monitorDetectionMs(monitor) <= limitMs;
       if (longestOutage === undefined && (!isQuick || isInTime))
         return hasExcessiveTimeout(monitor, isQuick)
-          ? [
-              {
-                object: primitive.id,
-                why:
-                  `Its monitor runs every ${monitor.interval}, but a monitor that hangs is noticed only after ${timeoutOf(monitor)}, ` +
-                  `and no other monitor runs in the meantime.`,
-                ...(isQuick &&
-                  updateOperationCommand(primitive, monitor, `op monitor interval=${monitor.interval} timeout=60s`)),
-                otherwise: isQuick
-                  ? `Or declare the timeout in "timeouts" or "operations".`
-                  : `Declare in "operations" a timeout that fits the interval, if the agent answers in time.`,
-              },
-            ]
+          ? {
+              subject: primitive.id,
+              text:
+                `Its monitor runs every ${monitor.interval}, but a monitor that hangs is noticed only after ${timeoutOf(monitor)}, ` +
+                `and no other monitor runs in the meantime.`,
+              ...(isQuick &&
+                updateOperationCommand(primitive, monitor, `op monitor interval=${monitor.interval} timeout=60s`)),
+              advice: isQuick
+                ? `Or declare the timeout in "timeouts" or "operations".`
+                : `Declare in "operations" a timeout that fits the interval, if the agent answers in time.`,
+            }
           : [];
       if (isInTime) return [];
       const { interval } = monitor;
@@ -211,21 +214,17 @@ export const resourceRules = {
         (longestOutage === undefined ? "" : ` The longest promised outage is ${formatSeconds(longestOutage)}.`);
       // Only the user knows how long the monitor of any other agent needs, so no command is suggested.
       if (!isQuick)
-        return [
-          {
-            object: primitive.id,
-            why,
-            otherwise: `Declare in "operations" a monitor whose interval and timeout add up to at most ${formatSeconds(limitMs)}, if the agent answers in time.`,
-          },
-        ];
-      return [
-        {
-          object: primitive.id,
-          why,
-          ...updateOperationCommand(primitive, monitor, `op monitor ${suggestMonitorTimes(limitMs)}`),
-          otherwise: `Or declare "monitorInterval" (for a Primitive, "operations").`,
-        },
-      ];
+        return {
+          subject: primitive.id,
+          text: why,
+          advice: `Declare in "operations" a monitor whose interval and timeout add up to at most ${formatSeconds(limitMs)}, if the agent answers in time.`,
+        };
+      return {
+        subject: primitive.id,
+        text: why,
+        ...updateOperationCommand(primitive, monitor, `op monitor ${suggestMonitorTimes(limitMs)}`),
+        advice: `Or declare "monitorInterval" (for a Primitive, "operations").`,
+      };
     }),
 } satisfies Record<string, LintRule>;
 
@@ -245,11 +244,11 @@ function findSlowHealthCheck({ longestOutage }: LintEvidence, { id }: Primitive,
   if (detectionMs <= limitMs) return [];
   return [
     {
-      object: id,
-      why:
+      subject: id,
+      text:
         `A hang may stay unnoticed for ${formatSeconds(detectionMs)}: its health check takes that long.` +
         (longestOutage === undefined ? "" : ` The longest promised outage is ${formatSeconds(longestOutage)}.`),
-      otherwise: `Declare a "healthCheck" in which interval plus failures times timeout is at most ${formatSeconds(limitMs)}.`,
+      advice: `Declare a "healthCheck" in which interval plus failures times timeout is at most ${formatSeconds(limitMs)}.`,
     },
   ];
 }

@@ -12,6 +12,7 @@ import type { UnitStart } from "../../../pacemaker/systemd/outsideStarts";
 import { parseDuration } from "../../../pacemaker/model/duration";
 import { quoteArgv } from "../../../common/quote";
 import { stopTimeout, systemdStopLimits } from "./nodes";
+import { fixCommand } from "../../../common/finding";
 
 /** The systemd units of one node, by primary name and by alias. */
 type Units = ReadonlyMap<string, Unit>;
@@ -57,13 +58,13 @@ function findUnitStarts(names: readonly string[], units: Units): UnitStart[] {
   });
 }
 
-function formatProblem(object: string, { start, unit }: UnitStart, on: string[]): LintProblem {
+function formatProblem(subject: string, { start, unit }: UnitStart, on: string[]): LintProblem {
   return {
-    object,
-    why: `systemd can start it outside the cluster's control on ${on.join(", ")}: ${describeStartLink(start, unit)}.`,
+    subject,
+    text: `systemd can start it outside the cluster's control on ${on.join(", ")}: ${describeStartLink(start, unit)}.`,
     ...(start.disable === undefined
-      ? { otherwise: startLinkRemedy(start, unit) }
-      : { command: `systemctl disable ${start.disable}`, on }),
+      ? { advice: startLinkRemedy(start, unit) }
+      : { remedy: fixCommand(`systemctl disable ${start.disable}`), nodes: on }),
   };
 }
 
@@ -85,15 +86,16 @@ export const unlimitedStopRules = {
       const folder = quoteArgv([`/etc/systemd/system/${unit}.d`]);
       const seconds = Math.ceil((timeoutMs * proposedShare) / 1000);
       return {
-        object: primitive.id,
-        why:
+        subject: primitive.id,
+        text:
           `A stop that hangs gets its node fenced, or leaves it blocked if there is no fencing: Pacemaker gives up after ${timeout}, ` +
           `and systemd never kills ${unit}. With a limit, the service loses what it has not saved by then.`,
-        command:
+        remedy: fixCommand(
           `mkdir -p ${folder} && printf '[Service]\\nTimeoutStopSec=${seconds}\\n' >${folder}/stop-limit.conf && ` +
-          `systemctl daemon-reload`,
-        on: [...new Set(unlimited.map(({ node }) => node))].sort(),
-        otherwise: `Or declare that drop-in with SynchronizedFiles.`,
+            `systemctl daemon-reload`,
+        ),
+        nodes: [...new Set(unlimited.map(({ node }) => node))].sort(),
+        advice: `Or declare that drop-in with SynchronizedFiles.`,
       };
     }),
 } satisfies Record<string, LintRule>;
@@ -123,14 +125,12 @@ export const needrestartRules = {
     // The beginning of a name also covers corosync-qdevice, and the wrapper of an instance such as postfix@-.
     const names = new Set(units.map((unit) => unit.replace(/(@.*|\.service)$/, "").replace(/[^\w-]/g, "\\$&")));
     const line = `$nrconf{override_rc}{qr(^(${[...names].join("|")})\\b)} = 0;`;
-    return [
-      {
-        object: "needrestart",
-        why: `After an upgrade on ${on.join(", ")}, it may restart ${units.join(", ")} outside the cluster's control.`,
-        command: `${quoteArgv(["printf", "%s\\n", line])} >>/etc/needrestart/conf.d/pacemaker.conf`,
-        on,
-        otherwise: `If a Cluster has formed these nodes, run "pulumi up --refresh".`,
-      },
-    ];
+    return {
+      subject: "needrestart",
+      text: `After an upgrade on ${on.join(", ")}, it may restart ${units.join(", ")} outside the cluster's control.`,
+      remedy: fixCommand(`${quoteArgv(["printf", "%s\\n", line])} >>/etc/needrestart/conf.d/pacemaker.conf`),
+      nodes: on,
+      advice: `If a Cluster has formed these nodes, run "pulumi up --refresh".`,
+    };
   },
 } satisfies Record<string, LintRule>;

@@ -11,6 +11,7 @@ import { isFalse } from "../../../pacemaker/model/placement";
 import { descendants } from "../../../pacemaker/model/xml";
 import { findMonitor } from "../../../pacemaker/plan/monitors";
 import type { LintProblem, LintRule } from "../evidence";
+import { fixCommand } from "../../../common/finding";
 
 export const gateRules = {
   "unsafe-gate": ({ cib }) => {
@@ -34,7 +35,7 @@ const markedIds = (cib: Cib): string[] =>
     .map(([id]) => id.slice(gateDefaultsPrefix.length));
 
 /** In a preview, a gate may have a stand-in agent, and is then known only by its marks. */
-export function gatesIn(cib: Cib): Primitive[] {
+function gatesIn(cib: Cib): Primitive[] {
   return cib.memo(findGates, cib);
 }
 
@@ -50,10 +51,10 @@ function withGates(cib: Cib, gates: readonly Primitive[]): Cib {
 
 const refreshAdvice = `Run "pulumi up --refresh".`;
 
-const incomplete = (object: string, reason: string): LintProblem => ({
-  object,
-  why: `Both sides of a split may take the address: ${reason}.`,
-  otherwise: refreshAdvice,
+const incomplete = (subject: string, reason: string): LintProblem => ({
+  subject,
+  text: `Both sides of a split may take the address: ${reason}.`,
+  advice: refreshAdvice,
 });
 
 function findMissingParts(cib: Cib, gate: Primitive): LintProblem[] {
@@ -61,17 +62,17 @@ function findMissingParts(cib: Cib, gate: Primitive): LintProblem[] {
   const { service = "", check = "" } = options;
   const constraints = Object.values(gateConstraintIds(service)).filter((one) => !cib.ids.has(one));
   const unmarked: LintProblem = {
-    object: id,
-    why: "The last node may not take mail: a mark that turns quorum or fencing off for this gate is missing.",
-    otherwise: refreshAdvice,
+    subject: id,
+    text: "The last node may not take mail: a mark that turns quorum or fencing off for this gate is missing.",
+    advice: refreshAdvice,
   };
   return [
     ...(hasGateMarks(cib, id) ? [] : [unmarked]),
     ...(constraints.length > 0 ? [incomplete(id, `the cluster lacks the constraint ${constraints.join(", ")}`)] : []),
-    ...[gate, ...withClone(cib, check)].filter(isDisabled).map(({ id: object }) => ({
-      object,
-      why: `Both sides of a split may take the address: ${object} is disabled.`,
-      command: `pcs resource enable ${object}`,
+    ...[gate, ...withClone(cib, check)].filter(isDisabled).map(({ id: subject }) => ({
+      subject,
+      text: `Both sides of a split may take the address: ${subject} is disabled.`,
+      remedy: fixCommand(`pcs resource enable ${subject}`),
     })),
     ...(keepsGate(cib.primitives.get(check)) ? [] : [incomplete(id, `no monitor of ${check} keeps the gate`)]),
   ];
@@ -93,9 +94,9 @@ function keepsGate(check: Primitive | undefined): boolean {
 function obstacleProblem(cib: Cib, { kind, id, reason }: GateObstacle): LintProblem {
   const isSetting = ["property", "default", "meta"].includes(kind);
   return {
-    object: cib.primitives.has(id) || cib.ids.get(id) === "bundle" ? id : "cluster",
-    why: `A stack has "waitForQuorum: false", but ${reason}.`,
-    otherwise: isSetting
+    subject: cib.primitives.has(id) || cib.ids.get(id) === "bundle" ? id : "cluster",
+    text: `A stack has "waitForQuorum: false", but ${reason}.`,
+    advice: isSetting
       ? "Remove that setting, also from the program."
       : `Remove ${kind === "watchdog" ? "the watchdog" : id} from this cluster, or remove that input and declare fencing.`,
   };
