@@ -14,11 +14,11 @@ import { PreviewState } from "./previewState";
 
 /** Reads the stack's `pacemaker:ignore` and `pacemaker:longestOutage`, and warns once about each invalid value. */
 export function readLintSettings(
-  { program, reporter, deployment }: ClusterSession,
+  { program, reporter, service }: ClusterSession,
   { ignoredFindings = [], longestOutage }: ManifestExcerpt,
 ): void {
   for (const name of ignoredFindings)
-    if (!Object.hasOwn(lintRules(deployment.service.lint), name))
+    if (!Object.hasOwn(lintRules(service.lint), name))
       reporter.warnOnce(
         "pacemaker:ignore",
         `there is no lint rule "${name}". "npx pulumi-pacemaker lint" shows the rule name of each finding.`,
@@ -78,7 +78,7 @@ async function lintCluster(session: ClusterSession): Promise<readonly Finding[]>
   if (!observation) return [];
   const longestOutage = session.program.promisedOutageMs();
   return runLintRules(
-    session.deployment.service.lint,
+    session.service.lint,
     createLintEvidence(observation.cib.text, observation.status, { longestOutage }),
     session.program.ignoredLintRules(),
   );
