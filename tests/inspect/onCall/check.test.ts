@@ -14,7 +14,7 @@ async function check({
   inspection = nightOn("bookworm"),
 }) {
   const stack = { service: "mail_service", addressId: "mail_ip", address: "192.0.2.25", node: "node-02" };
-  const explanation = explainResources(inspection, ids, [{ ...stack, from: "node-02", ...intake }]);
+  const explanation = explainResources(inspection, ids, { smtp: [{ ...stack, from: "node-02", ...intake }] });
   const subject = { inspection, explanation, requested: requestedPrimitives(inspection, ids), missing, unread: [] };
   const result = await judge(subject, async () => weaknesses);
   return `${result.code} ${formatCheckResult(result)}`;

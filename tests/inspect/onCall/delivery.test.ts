@@ -29,7 +29,7 @@ function remarksOf(queue: Partial<QueueStatus>, report: Partial<DeliveryReport>,
 }
 
 async function line(remarks: readonly MailDiagnostic[]): Promise<string> {
-  const explanation = explainResources(inspection, ["mail"], [], [], remarks);
+  const explanation = explainResources(inspection, ["mail"], { nodeRemarks: remarks });
   const requested = requestedPrimitives(inspection, ["mail"]);
   const { state, summary } = await judge(
     { inspection, explanation, requested, missing: [], unread: [] },

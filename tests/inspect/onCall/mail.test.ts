@@ -33,8 +33,8 @@ function reportsOf({
   const found = new Map(Object.entries(queues).map(([node, queue]) => [node, { ...empty, ...queue }]));
   const delivery = { queues: new Map([["mail_service", { instance: "-", found, unknown: [] }]]), findings };
   const all = [...findings, ...remarks];
-  const explanation = explainResources(inspection, [], smtp, [], all, [], delivery);
-  const report = buildStatusReport(inspection, { smtp }, [], all, delivery);
+  const explanation = explainResources(inspection, [], { smtp, nodeRemarks: all, delivery });
+  const report = buildStatusReport(inspection, { smtp, nodeRemarks: all, delivery });
   const { mail, remarks: remarksInJson } = JSON.parse(JSON.stringify(explanation)) as Answers;
   assert.deepEqual((JSON.parse(JSON.stringify(report)) as Answers).mail, mail);
   return { explain: formatExplanation(explanation, false), status: formatStatusReport(report), mail, remarksInJson };

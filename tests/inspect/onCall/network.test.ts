@@ -27,7 +27,7 @@ async function check(surveys: Record<string, Survey | { error: string }>) {
   const inspection = nightOn("bookworm");
   const all = new Map(Object.entries({ "node-01": site(false), "node-02": site(true), ...surveys }));
   const remarks = diagnoseNetwork(inspection, { addresses: [{ id: "mail_ip", ip, nic: "" }], surveys: all });
-  const explanation = explainResources(inspection, ["mail"], [], [], remarks);
+  const explanation = explainResources(inspection, ["mail"], { nodeRemarks: remarks });
   const requested = requestedPrimitives(inspection, ["mail"]);
   const { state, summary } = await judge(
     { inspection, explanation, requested, missing: [], unread: [] },

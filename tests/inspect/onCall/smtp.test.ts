@@ -37,7 +37,7 @@ test("only the addresses of Postfix are probed, at the port of the health check"
 
 test("explain and status report a stack as failed if Postfix sends no SMTP greeting", () => {
   const smtp = probed({ outcome: "silent", port: 25, seconds: 5 });
-  const [answer] = explainAsJson(nightOn("bookworm"), ["mail"], smtp).answers;
+  const [answer] = explainAsJson(nightOn("bookworm"), ["mail"], { smtp }).answers;
   assert.equal(answer!.state, "failed");
   assert.deepEqual(answer!.causes, [
     {
@@ -61,7 +61,7 @@ test("an inconclusive SMTP probe adds a remark, and the stack is still reported 
     [{ outcome: "not configured" }, /does not accept mail at 192\.0\.2\.25/],
     [{ outcome: "unknown", error: "why" }, /could not be checked .*: why$/],
   ] as const) {
-    const { answers, remarks } = explainAsJson(nightOn("bookworm"), ["mail"], probed(greeting));
+    const { answers, remarks } = explainAsJson(nightOn("bookworm"), ["mail"], { smtp: probed(greeting) });
     assert.equal(answers[0]!.state, "runs");
     assert.match(remarks[0]!.why, remark);
   }
@@ -120,7 +120,7 @@ test("a hung milter is blamed, and the command restarts its resource on that nod
   const clone = `<clone id="scan-clone"><primitive id="scan" class="systemd" type="rspamd"/></clone>`;
   const inspection = nightOn("bookworm", (cib) => cib.replace("</resources>", `${clone}$&`));
   const hung = refusing({ part: "milter", name: "unix:a", problem: "hung", text: "it hangs", unit: "rspamd.service" });
-  assert.deepEqual(explainAsJson(inspection, ["mail"], probed(hung)).answers[0]!.causes, [
+  assert.deepEqual(explainAsJson(inspection, ["mail"], { smtp: probed(hung) }).answers[0]!.causes, [
     {
       why:
         "it hangs, so node-02 refuses mail at 192.0.2.25. Read its log on node-02 (journalctl -e -u rspamd.service), " +

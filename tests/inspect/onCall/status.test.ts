@@ -7,17 +7,21 @@ import { night, nightOn, suites } from "./situations";
 
 test("prints the whole status within 80 columns", () => {
   const text = formatStatusReport(
-    buildStatusReport(nightOn("bookworm"), {
-      drift: [
-        {
-          name: "mail_ip",
-          resourceId: "mail_ip",
-          inputs: [{ input: "monitorInterval", declared: "30s", found: "10s" }, { input: "options" }],
-        },
-        { name: "gone", resourceId: "gone", isGone: true, inputs: [] },
-        { name: "mail_service", resourceId: "mail_service", unfinishedOn: ["node-03"], inputs: [] },
-      ],
-    }),
+    buildStatusReport(
+      nightOn("bookworm"),
+      {},
+      {
+        drift: [
+          {
+            name: "mail_ip",
+            resourceId: "mail_ip",
+            inputs: [{ input: "monitorInterval", declared: "30s", found: "10s" }, { input: "options" }],
+          },
+          { name: "gone", resourceId: "gone", isGone: true, inputs: [] },
+          { name: "mail_service", resourceId: "mail_service", unfinishedOn: ["node-03"], inputs: [] },
+        ],
+      },
+    ),
   );
   assert.equal(text, whole);
 });

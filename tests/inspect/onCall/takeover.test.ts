@@ -42,7 +42,7 @@ const stillOnline: Edit = (seen) => seen.replace(/(name="node-01" id="1") online
 /** The result of `explain --check`, if Postfix answers wherever it is tested. */
 async function check(inspection: ClusterInspection): Promise<string> {
   const probes = findSmtpTargets(inspection).map((one) => ({ ...one, from: one.node, outcome: "answered" as const }));
-  const explanation = explainResources(inspection, [], probes);
+  const explanation = explainResources(inspection, [], { smtp: probes });
   const subject = { inspection, explanation, requested: requestedPrimitives(inspection, []), missing: [], unread: [] };
   const { state, summary } = await judge(subject, async () => []);
   return `${state} ${summary}`;

@@ -28,7 +28,7 @@ async function check(states: string[], ids = ["mail"]): Promise<string> {
     ),
     ...diagnoseReplicas(new Map([["spool", toReplication(inspection, { id: "spool" }, outputs)]])),
   ];
-  const explanation = explainResources(inspection, ids, [], [], remarks);
+  const explanation = explainResources(inspection, ids, { nodeRemarks: remarks });
   const subject = { inspection, explanation, requested, missing: [], unread: [] };
   const { state, summary } = await judge(subject, async () => ["no node can take over"]);
   return `${state} ${summary}`;

@@ -1,6 +1,5 @@
 /** Builds the result of `explain`: the state of each resource and the causes, as data. */
 import { failureDiagnostic, collectFindings } from "../../inspect/diagnosis/explain";
-import type { UnmanagedService } from "../../mail/service/unmanaged";
 import type { SmtpProbe } from "../../mail/intake/intake";
 import { failCountCauses } from "../../inspect/diagnosis/causes/capacity";
 import {
@@ -47,6 +46,7 @@ import { isUndecided, withSafeAdvice } from "../../inspect/diagnosis/safeAdvice"
 import { clearHistoryRemedy } from "../../inspect/diagnosis/causes/failedStop";
 import { diagnoseGatedSide } from "../../mail/diagnosis/splitCluster";
 import { mailFlowToJson, noDeliveryFacts, summarizeMail, type MailFlow } from "../../mail/diagnosis/mailFlow";
+import type { MailSurvey } from "../../mail/diagnosis/survey";
 
 /** The state of one resource, and the causes of that state. */
 export interface Answer<Cause = MailDiagnostic> {
@@ -72,7 +72,7 @@ export interface Answer<Cause = MailDiagnostic> {
 }
 
 /** The result of `explain`. By default the type describes the output of `explain --json`. */
-export interface Answers<Cause = FindingJson> {
+export interface Answers<Cause = FindingJson> extends Pick<MailSurvey, "smtp" | "standbys"> {
   /** Whether each Postfix resource takes mail, and whether that leaves. */
   readonly mail: readonly MailFlow<Cause>[];
   readonly answers: readonly Answer<Cause>[];
@@ -80,10 +80,6 @@ export interface Answers<Cause = FindingJson> {
   readonly helpers: readonly string[];
   /** Findings that are worth knowing even if every resource runs. */
   readonly remarks: readonly Cause[];
-  /** The results of the intake test at the address of each running Postfix stack. */
-  readonly smtp: readonly SmtpProbe[];
-  /** The results of the same test on the other nodes. */
-  readonly standbys: readonly SmtpProbe[];
   readonly healthChecks: readonly HealthVerdict[];
 }
 
@@ -142,16 +138,17 @@ function idsToAnswer(inspection: ClusterInspection, requested: readonly string[]
  * Explains the state of the requested resources, and collects remarks about the cluster that are not among the causes.
  *
  * @param requested Resource or tag IDs. If empty, all top-level resources are explained.
- * @param smtp The SMTP probes of the Postfix stacks among these resources.
  */
 export function explainResources(
   inspection: ClusterInspection,
   requested: readonly string[] = [],
-  smtp: readonly SmtpProbe[] = [],
-  unmanaged: readonly UnmanagedService[] = [],
-  nodeRemarks: readonly MailDiagnostic[] = [],
-  standbys: readonly SmtpProbe[] = [],
-  delivery = noDeliveryFacts(),
+  {
+    smtp = [],
+    standbys = [],
+    unmanaged = [],
+    nodeRemarks = [],
+    delivery = noDeliveryFacts(),
+  }: Partial<MailSurvey> = {},
 ): Explanation {
   const answers = idsToAnswer(inspection, requested).map((id) => explainResource(inspection, id, requested.length > 0));
   const primitives = requestedPrimitives(inspection, requested);

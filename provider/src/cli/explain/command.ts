@@ -1,17 +1,7 @@
 /** `pulumi-pacemaker explain`: reports why a resource is not running, or why it runs on its node. */
-import { probeSmtp, probeStandbys } from "../../mail/intake/intake";
-import { readDeliveries } from "../../mail/intake/delivery";
 import { checkExpectations } from "../../mail/diagnosis/expectations";
-import { tryNextHops } from "../../mail/intake/nextHops";
-import { diagnoseNextHops, withPublishedTrials } from "../../mail/diagnosis/nextHops";
-import { readSpoolReplicas } from "../../mail/spool/replicas";
-import { findUnmanagedServices, readServiceQueues } from "../../mail/service/unmanaged";
 import { inspectCluster, type LiveInspection } from "../../inspect/diagnosis/inspectCluster";
-import { diagnoseDeliveries } from "../../mail/diagnosis/delivery";
-import { inspectMembership } from "../../inspect/diagnosis/membership";
-import { diagnoseFailedConnection, diagnoseNetwork } from "../../mail/diagnosis/network";
-import { connectFromHere, surveyNetwork } from "../../mail/intake/network";
-import { diagnoseReplicas, hasSplitBrain, diagnoseSpools } from "../../mail/diagnosis/spool";
+import { hasSplitBrain } from "../../mail/diagnosis/spool";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { explainResources, listExplainableIds, requestedPrimitives, type Explanation } from "./answer";
 import { formatCheckResult, judge, type CheckSubject } from "./check";
@@ -28,7 +18,8 @@ import { compareWithActiveNodes, diagnoseDifferingNodes } from "../../mail/diagn
 import type { DeclaredDifferences } from "../../mail/comparison/model/sync";
 import { collectDeclaredDifferences } from "../perNode";
 import { findRefusedUnits } from "../../mail/diagnosis/refusedUnits";
-import { findServedTargets, servesWithoutQuorum } from "../../mail/diagnosis/splitCluster";
+import { servesWithoutQuorum } from "../../mail/diagnosis/splitCluster";
+import { surveyMail } from "../../mail/diagnosis/survey";
 
 export const explainCommand = defineCommand({
   usage: "[RESOURCE...] [--check] [--connect] [--json] [CONNECTION]",
@@ -130,73 +121,32 @@ async function collectExplanation(
   comparison?: Promise<StackComparison>,
 ): Promise<Explanation> {
   const requested = requestedPrimitives(inspection, ids);
-  const targets = findServedTargets(inspection).filter(
-    ({ service, addressId }) => requested.has(service) || requested.has(addressId),
-  );
   const readDeclared = async (): Promise<DeclaredDifferences> =>
     (await comparison)?.declared ??
     collectDeclaredDifferences(stack ? (await readClusterResources(stack, session)).found : []);
-  const probing = probeSmtp(session, inspection, targets);
-  const counting = readServiceQueues(session, inspection, (id) => requested.has(id));
-  const [
-    smtp,
-    unconnected,
-    standbys,
-    queues,
-    unmanaged,
-    deliveries,
-    hops,
-    expectations,
-    replication,
-    membership,
-    network,
-    revisions,
-    refusedUnits,
-    differing,
-    compared,
-  ] = await Promise.all([
-    probing,
-    probing.then((probes) => connectFromHere(session, connect ? probes : [])),
-    probeStandbys(session, inspection, targets),
-    counting,
-    counting.then((found) => findUnmanagedServices(session, inspection, found)),
-    counting.then((found) => readDeliveries(session, found)),
-    tryNextHops(session, inspection, ({ service }) => requested.has(service.id)),
-    checkExpectations(session, inspection, requested),
-    counting.then((found) => readSpoolReplicas(session, inspection, found)),
-    inspectMembership(session, inspection.view),
-    surveyNetwork(session, inspection, (id) => requested.has(id)),
-    readFileRevisions(session, inspection),
-    findRefusedUnits(session, inspection, requested),
-    compareWithActiveNodes(session, inspection, requested, readDeclared),
-    comparison,
-  ]);
-  // A refresh records a split brain as drift of both nodes, but no update can end it.
-  const diverged = [...replication.values()].filter(hasSplitBrain).map(({ name }) => name);
-  const missingFiles = compared?.missingFiles?.filter(([, resource]) => !diverged.includes(resource));
-  const outdated = diagnoseOutdatedNodes(inspection.cib, requested, revisions, missingFiles);
-  const outdatedNodes = outdated.map(({ subject }) => subject);
-  const deliveryFindings = [
-    ...diagnoseDeliveries(inspection, queues, deliveries),
-    ...hops.flatMap((trials) =>
-      diagnoseNextHops(withPublishedTrials(inspection.cib, inspection.evidence.placement, trials)),
-    ),
-  ];
-  const spoolFindings = diagnoseSpools(inspection.cib, queues);
-  const nodeRemarks = [
-    ...membership,
-    ...diagnoseNetwork(inspection, network),
-    ...unconnected.map(diagnoseFailedConnection),
-    ...deliveryFindings,
-    ...expectations,
-    ...refusedUnits,
-    ...outdated,
-    ...differing.flatMap((one) => diagnoseDifferingNodes(session, one, outdatedNodes)),
-    ...diagnoseReplicas(replication),
-    ...spoolFindings,
-  ];
-  const delivery = { queues, findings: [...deliveryFindings, ...spoolFindings] };
-  const explanation = explainResources(inspection, ids, smtp, unmanaged, nodeRemarks, standbys, delivery);
+  const survey = await surveyMail(session, inspection, {
+    isRequested: (id) => requested.has(id),
+    connect,
+    triesNextHops: true,
+    async testNodes(replicating) {
+      const [expectations, revisions, refusedUnits, differing, compared, replication] = await Promise.all([
+        checkExpectations(session, inspection, requested),
+        readFileRevisions(session, inspection),
+        findRefusedUnits(session, inspection, requested),
+        compareWithActiveNodes(session, inspection, requested, readDeclared),
+        comparison,
+        replicating,
+      ]);
+      // A refresh records a split brain as drift of both nodes, but no update can end it.
+      const diverged = [...replication.values()].filter(hasSplitBrain).map(({ name }) => name);
+      const missingFiles = compared?.missingFiles?.filter(([, resource]) => !diverged.includes(resource));
+      const outdated = diagnoseOutdatedNodes(inspection.cib, requested, revisions, missingFiles);
+      const outdatedNodes = outdated.map(({ subject }) => subject);
+      const differences = differing.flatMap((one) => diagnoseDifferingNodes(session, one, outdatedNodes));
+      return [...expectations, ...refusedUnits, ...outdated, ...differences];
+    },
+  });
+  const explanation = explainResources(inspection, ids, survey);
   if (ids.length > 0 && explanation.answers.length === 0)
     throw new UsageError(`${ids.join(", ")} does not contain any resources: there is nothing to explain`);
   return explanation;

@@ -1,10 +1,6 @@
 /** `pulumi-pacemaker status`: prints the status of the cluster once, or every two seconds. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { queueOfNode, type Queues } from "../../mail/queues/queues";
-import { readDeliveries } from "../../mail/intake/delivery";
-import { readSpoolReplicas } from "../../mail/spool/replicas";
-import { findUnmanagedServices, readServiceQueues, type UnmanagedService } from "../../mail/service/unmanaged";
-import { probeSmtp, probeStandbys, type SmtpProbe } from "../../mail/intake/intake";
 import { inspectCluster, type ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
@@ -12,15 +8,6 @@ import { renderScreen, formatStatusReport } from "./text";
 import { buildStatusReport, type StatusReport } from "./status";
 import { toQueueCounts } from "../../mail/queues/model/queues";
 import { locateSpool } from "../../mail/spool/model/locate";
-import { diagnoseDeliveries } from "../../mail/diagnosis/delivery";
-import type { MailDiagnostic } from "../../mail/diagnosis/diagnostic";
-import { inspectMembership } from "../../inspect/diagnosis/membership";
-import { usableNodes } from "../../inspect/diagnosis/causes/evidence";
-import type { DeliveryFacts } from "../../mail/diagnosis/mailFlow";
-import { diagnoseNextHops, withPublishedTrials } from "../../mail/diagnosis/nextHops";
-import { diagnoseNetwork } from "../../mail/diagnosis/network";
-import { surveyNetwork } from "../../mail/intake/network";
-import { diagnoseReplicas, diagnoseSpools } from "../../mail/diagnosis/spool";
 import { detectDrift } from "./drift";
 import { defineCommand, type Output, type Cli } from "../command";
 import { connectionOptions, formatConnectionOptions, stackQueriesOf, withConnection } from "../connection";
@@ -28,7 +15,8 @@ import { StackQueries } from "../stackQueries";
 import { readClusterResources, type ClusterResources } from "../stackState";
 import { UsageError } from "../usage";
 import type { ClusterSession, SessionOwner } from "../../engine/session/clusterSession";
-import { findServedTargets, servesWithoutQuorum } from "../../mail/diagnosis/splitCluster";
+import { servesWithoutQuorum } from "../../mail/diagnosis/splitCluster";
+import { surveyMail, type SurveyCache } from "../../mail/diagnosis/survey";
 
 export const statusCommand = defineCommand({
   usage: "[--watch | --json] [CONNECTION]",
@@ -70,17 +58,17 @@ interface StatusOptions {
 /** The pause between two refreshes with `--watch`. */
 const watchIntervalMs = 2000;
 
-/** How long the mail queues and the networks are cached while no stack moves. Reading them takes a command on every node. */
-const queueCacheMs = 10_000;
+/**
+ * How long the results of the expensive tests are cached while no stack moves. Reading the mail queues and the networks
+ * takes a command on every node, and each SMTP probe adds lines to Postfix's log.
+ */
+const surveyCacheMs = 10_000;
 
 /**
  * How long detected drift is cached while the CIB is unchanged. It must expire, because `pulumi up` writes the state
  * only after it has changed the cluster.
  */
 const driftCacheMs = 10_000;
-
-/** How long SMTP probe results are cached while no stack moves. Each probe adds lines to Postfix's log. */
-const probeCacheMs = 10_000;
 
 async function printStatus(
   cli: Cli,
@@ -107,75 +95,33 @@ export function createStatusReader(
   firstQueries: StackQueries | undefined,
 ): () => Promise<StatusReport> {
   const readDrift = createDriftReader(session, firstQueries);
-  const smtpCache = createCache<[SmtpProbe[], SmtpProbe[]]>(probeCacheMs);
-  const queueCache = createCache<QueueFacts>(queueCacheMs);
-  const networkCache = createCache<MailDiagnostic[]>(queueCacheMs);
+  const cache = createSurveyCache();
   return async () => {
     const inspection = await inspectCluster(session);
-    const targets = findServedTargets(inspection);
-    const key = JSON.stringify([targets, inspection.view.isDecided, inspection.view.disagreements]);
-    const counting = queueCache(key, () => readQueueFacts(session, inspection));
-    const [[smtp, standbys], network, drift, { queues, unmanaged, findings }, replication, membership] =
-      await Promise.all([
-        smtpCache(key, () =>
-          Promise.all([probeSmtp(session, inspection, targets), probeStandbys(session, inspection, targets)]),
-        ),
-        networkCache(key, async () => diagnoseNetwork(inspection, await surveyNetwork(session, inspection))),
-        readDrift(inspection),
-        counting,
-        counting.then((found) => readSpoolReplicas(session, inspection, found.queues)),
-        inspectMembership(session, inspection.view),
-      ]);
-    const [first] = queues.values();
+    const [survey, drift] = await Promise.all([surveyMail(session, inspection, { cache }), readDrift(inspection)]);
+    const [first] = survey.delivery.queues.values();
     const spool = first && locateSpool(inspection.cib, first);
-    const replicas = spool && replication.get(spool.id)?.replicas;
-    const deliveryFindings = [...findings, ...diagnosePublishedHops(inspection, [...queues.keys()])];
-    const spoolFindings = diagnoseSpools(inspection.cib, queues);
-    return buildStatusReport(
-      inspection,
-      {
-        drift,
-        queues: first && toCountsByNode(inspection, first),
-        ...(spool && { spool }),
-        ...(replicas && { replicas }),
-        smtp,
-        standbys,
-      },
-      unmanaged,
-      [...membership, ...network, ...deliveryFindings, ...diagnoseReplicas(replication), ...spoolFindings],
-      { queues, findings: [...deliveryFindings, ...spoolFindings] },
-    );
+    const replicas = spool && survey.replication.get(spool.id)?.replicas;
+    const queues = first && toCountsByNode(inspection, first);
+    return buildStatusReport(inspection, survey, {
+      drift,
+      queues,
+      ...(spool && { spool }),
+      ...(replicas && { replicas }),
+    });
   };
 }
 
-/** Returns a function that calls `read` only if the key has changed, or the last result is too old. It keeps no failure. */
-function createCache<Value>(maxAgeMs: number): (key: string, read: () => Promise<Value>) => Promise<Value> {
-  let last: { key: string; at: number; value: Value } | undefined;
-  return async (key, read) => {
-    if (last?.key !== key || Date.now() - last.at > maxAgeMs) last = { key, value: await read(), at: Date.now() };
-    return last.value;
+/** The cache runs a test again if its key has changed, or its last result is too old. It keeps no failure. */
+function createSurveyCache(): SurveyCache {
+  const results = new Map<string, { key: unknown; at: number; value: unknown }>();
+  return async <Value>(test: string, key: unknown, read: () => Promise<Value>) => {
+    const last = results.get(test);
+    if (last && last.key === key && Date.now() - last.at <= surveyCacheMs) return last.value as Value;
+    const value = await read();
+    results.set(test, { key, value, at: Date.now() });
+    return value;
   };
-}
-
-interface QueueFacts extends DeliveryFacts {
-  readonly unmanaged: readonly UnmanagedService[];
-}
-
-async function readQueueFacts(session: ClusterSession, inspection: ClusterInspection): Promise<QueueFacts> {
-  const queues = await readServiceQueues(session, inspection);
-  const [unmanaged, deliveries] = await Promise.all([
-    findUnmanagedServices(session, inspection, queues),
-    readDeliveries(session, queues),
-  ]);
-  return { queues, unmanaged, findings: diagnoseDeliveries(inspection, queues, deliveries) };
-}
-
-/** `status` tries no next hop itself, and reports the health check's last trials. */
-function diagnosePublishedHops({ cib, evidence }: ClusterInspection, services: readonly string[]): MailDiagnostic[] {
-  const byNode = new Map(usableNodes(evidence).map((node) => [node, undefined]));
-  return services.flatMap((service) =>
-    diagnoseNextHops(withPublishedTrials(cib, evidence.placement, { service, byNode })),
-  );
 }
 
 function createDriftReader(

@@ -1,5 +1,4 @@
 /** Builds the result of `status` as data, from which the text and the JSON output are derived. */
-import type { UnmanagedService } from "../../mail/service/unmanaged";
 import type { Replicas } from "../../mail/spool/replicas";
 import type { SmtpProbe } from "../../mail/intake/intake";
 import { diagnoseIdleNode } from "../../inspect/diagnosis/causes/otherNodes";
@@ -10,14 +9,12 @@ import type { SpoolLocation } from "../../mail/spool/model/locate";
 import type { Drift } from "./drift";
 import type { MailDiagnostic } from "../../mail/diagnosis/diagnostic";
 import { findingKey, formatSummary, findingToJson } from "../../common/finding";
-import { explainResources, explainResource, withTestResults, type Answer } from "../explain/answer";
+import { explainResources, explainResource, withTestResults, type Answer, type Answers } from "../explain/answer";
 import { findFailovers, type Failover } from "./failovers";
-import { mailFlowToJson, noDeliveryFacts, type MailFlow } from "../../mail/diagnosis/mailFlow";
-import type { HealthVerdict } from "../../mail/diagnosis/smtp";
+import { mailFlowToJson } from "../../mail/diagnosis/mailFlow";
+import type { MailSurvey } from "../../mail/diagnosis/survey";
 
-export interface StatusReport {
-  /** Whether each Postfix resource takes mail, and whether that leaves. */
-  readonly mail: readonly MailFlow[];
+export interface StatusReport extends Omit<Answers<MailDiagnostic>, "answers"> {
   /** When the cluster was read, in epoch milliseconds. */
   readonly at: number;
   /** The node from which the data was read. */
@@ -31,16 +28,7 @@ export interface StatusReport {
     readonly idle: readonly MailDiagnostic[];
   }[];
   readonly resources: readonly ResourceRow[];
-  /** The ids of the package's own agents that are well. */
-  readonly helpers: readonly string[];
   readonly failovers: readonly Failover[];
-  /** Findings that are worth knowing even if every resource runs. */
-  readonly remarks: readonly MailDiagnostic[];
-  /** The results of the intake test at the address of each running Postfix stack. */
-  readonly smtp: readonly SmtpProbe[];
-  /** The results of the same test on the other nodes. */
-  readonly standbys: readonly SmtpProbe[];
-  readonly healthChecks: readonly HealthVerdict[];
   /**
    * The mail queue of each node, if the cluster manages Postfix. An entry is undefined if the queue could not be read.
    */
@@ -71,19 +59,12 @@ export interface ResourceRow {
 /** Builds the status report. `JSON.stringify` turns it into the output of `status --json`. */
 export function buildStatusReport(
   inspection: ClusterInspection,
-  {
-    smtp = [],
-    standbys = [],
-    ...extras
-  }: Partial<Pick<StatusReport, "queues" | "spool" | "replicas" | "drift" | "smtp" | "standbys">> = {},
-  unmanaged: readonly UnmanagedService[] = [],
-  nodeRemarks: readonly MailDiagnostic[] = [],
-  delivery = noDeliveryFacts(),
+  survey: Partial<MailSurvey> = {},
+  extras: Pick<StatusReport, "queues" | "spool" | "replicas" | "drift"> = {},
 ): StatusReport & { toJSON(): object } {
   const { evidence, status, from } = inspection;
   const { simulated, now } = evidence;
-  const explanation = explainResources(inspection, [], smtp, unmanaged, nodeRemarks, standbys, delivery);
-  const { mail, answers, helpers, remarks, healthChecks } = explanation;
+  const { mail, answers, helpers, remarks, smtp, standbys, healthChecks } = explainResources(inspection, [], survey);
   const nodes = simulated.nodes.map(({ name }) => ({
     name,
     idle: withSafeAdvice(inspection, diagnoseIdleNode(evidence, name)),
@@ -96,7 +77,7 @@ export function buildStatusReport(
     controller: status.dc,
     quorate: status.quorate,
     nodes,
-    resources: answers.flatMap(({ id }) => buildRows(inspection, smtp, nodeRemarks, id, 0)),
+    resources: answers.flatMap(({ id }) => buildRows(inspection, smtp, survey.nodeRemarks ?? [], id, 0)),
     helpers,
     failovers: findFailovers(inspection),
     remarks: remarks.filter((remark) => !nodeKeys.has(findingKey(remark))),
