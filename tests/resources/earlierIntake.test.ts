@@ -4,7 +4,7 @@ import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { createHandlers } from "../../provider/src/engine/handlers/handlers";
-import { intakeProgram, type Intake, type IntakeDefect } from "../../provider/src/mail/intake/model/intake";
+import { intakeProgram, type Intake, type ReportedIntakeDefect } from "../../provider/src/mail/intake/model/intake";
 import { resourceTypes } from "../../provider/src/registry";
 import { startRun, currentRun } from "../support/deployment";
 import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
@@ -12,7 +12,7 @@ import { floatingIp, resourceGroup, systemdResource } from "../support/provider"
 const stderr = captureStderr();
 
 const healthy: Intake = { outcome: "answered", port: 25 };
-const milter: IntakeDefect = {
+const milter: ReportedIntakeDefect = {
   part: "milter",
   name: "inet:a:1",
   problem: "down",
@@ -20,8 +20,14 @@ const milter: IntakeDefect = {
   text: "it is down",
   unit: null,
 };
-const table: IntakeDefect = { ...milter, part: "table", name: "hash:/t", problem: "missing", text: "it is missing" };
-const refusing = (...defects: IntakeDefect[]): Intake => ({ outcome: "refusing", port: 25, defects });
+const table: ReportedIntakeDefect = {
+  ...milter,
+  part: "table",
+  name: "hash:/t",
+  problem: "missing",
+  text: "it is missing",
+};
+const refusing = (...defects: ReportedIntakeDefect[]): Intake => ({ outcome: "refusing", port: 25, defects });
 
 const intakePrograms = ["192.0.2.25", "192.0.2.26"].map((address) =>
   intakeProgram({ address, instance: "-", port: 25, role: "running", mounts: [] }),

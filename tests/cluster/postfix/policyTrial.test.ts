@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { labDown, labReset, type Lab } from "../../../lab";
 import type { FilesNode } from "../../../provider/src/engine/files/inspect";
-import type { TrialFinding } from "../../../provider/src/engine/files/trial";
+import type { ReportedTrialFinding } from "../../../provider/src/engine/files/trial";
 import { editMainCf, type MainChanges } from "../../../provider/src/mail/configuration/model/mainCf";
 import { editMasterCf, type MasterChanges } from "../../../provider/src/mail/configuration/model/masterCf";
 import { planMail } from "../../../provider/src/mail/relay/model/plan";
@@ -86,7 +86,7 @@ touch -d '1 hour ago' *.cf; for name in ${Object.keys(maps).join(" ")}; do postm
     });
     const command = trial.staged({} as FilesNode, false).map((word) => (word === `{${folder}}` ? copy : word));
     const printed = await onNode(lab, "node-01", ...command);
-    const { findings } = JSON.parse(printed.trim().split("\n").at(-1)!) as { findings: TrialFinding[] };
+    const { findings } = JSON.parse(printed.trim().split("\n").at(-1)!) as { findings: ReportedTrialFinding[] };
     return findings.map(({ kind, subject, lines }) => [kind, subject, ...lines].join(" ").replaceAll("\x1e", ""));
   }
 

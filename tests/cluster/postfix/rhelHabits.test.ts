@@ -5,7 +5,7 @@ import { newInstallation, type Installation } from "../../../harness/postfix/ins
 import { labObstacles, obstaclesMessage, variantCommand } from "../../../lab";
 import { pythonCommand } from "../../../provider/src/common/python";
 import type { FilesNode } from "../../../provider/src/engine/files/inspect";
-import type { TrialFinding } from "../../../provider/src/engine/files/trial";
+import type { ReportedTrialFinding } from "../../../provider/src/engine/files/trial";
 import { findSetupDifferences } from "../../../provider/src/mail/comparison/model/setupDifferences";
 import { postfixSetupScript, type PostfixSetup } from "../../../provider/src/mail/comparison/model/sync";
 import { postfixTrial } from "../../../provider/src/mail/configuration/trial";
@@ -36,7 +36,7 @@ async function tryOn({ exec, sh }: Installation, service = ""): Promise<{ isRefu
   const command = trial.staged({} as FilesNode, false).map((word) => (word === `{${folder}}` ? copy : word));
   const { stdout, stderr } = await exec(command);
   assert.equal(stderr, "");
-  const { findings } = JSON.parse(stdout) as { findings: TrialFinding[] };
+  const { findings } = JSON.parse(stdout) as { findings: ReportedTrialFinding[] };
   return {
     isRefused: findings.some(({ kind }) => trial.refusing.includes(kind)),
     text: findings.flatMap((finding) => [trial.describe(finding), ...finding.lines]).join("\n"),

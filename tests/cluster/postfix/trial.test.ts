@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { execOnNode, labDown, labReset, type Lab } from "../../../lab";
 import type { FilesNode } from "../../../provider/src/engine/files/inspect";
-import type { TrialFinding } from "../../../provider/src/engine/files/trial";
+import type { ReportedTrialFinding } from "../../../provider/src/engine/files/trial";
 import { editMainCf, type MainChanges } from "../../../provider/src/mail/configuration/model/mainCf";
 import { editMasterCf, type MasterChanges } from "../../../provider/src/mail/configuration/model/masterCf";
 import { postfixTrial } from "../../../provider/src/mail/configuration/trial";
@@ -339,7 +339,7 @@ ${Object.entries(files)
 touch -d '1 hour ago' *.cf`);
     const command = trial.staged({} as FilesNode, false);
     const printed = await onNode(lab, "node-01", ...command.map((word) => (word === `{${folder}}` ? copy : word)));
-    const { findings } = JSON.parse(printed.trim().split("\n").at(-1)!) as { findings: TrialFinding[] };
+    const { findings } = JSON.parse(printed.trim().split("\n").at(-1)!) as { findings: ReportedTrialFinding[] };
     return {
       servers: findings.map(({ kind, subject, lines }) => `${kind} ${subject} ${lines[0]}`).sort(),
       isRefused: findings.some(({ kind }) => trial.refusing.includes(kind)),

@@ -5,7 +5,7 @@ import { onNode } from "../../../harness/cluster";
 import { testLabName } from "../../../harness/cluster/labs";
 import { execOnNode, labDown, labUp, type Lab } from "../../../lab";
 import type { FilesNode } from "../../../provider/src/engine/files/inspect";
-import type { TrialFinding } from "../../../provider/src/engine/files/trial";
+import type { ReportedTrialFinding } from "../../../provider/src/engine/files/trial";
 import { postfixTrial } from "../../../provider/src/mail/configuration/trial";
 
 const machines = [
@@ -47,7 +47,7 @@ for (const { title, unit, ...options } of machines)
       await shell(`rm -rf /run/variant; mkdir -p /run/variant/etc; cp -a ${folder} ${copy}; cd ${copy}
         set_() { postconf -c ${copy} "$@"; touch -d '1 hour ago' *.cf; }; ${edit}`);
       const command = trial.staged({} as FilesNode, false).map((word) => (word === `{${folder}}` ? copy : word));
-      const { findings } = JSON.parse(await onNode(lab, "node-01", ...command)) as { findings: TrialFinding[] };
+      const { findings } = JSON.parse(await onNode(lab, "node-01", ...command)) as { findings: ReportedTrialFinding[] };
       return {
         isRefused: findings.some(({ kind }) => trial.refusing.includes(kind)),
         text: findings.flatMap((finding) => [trial.describe(finding), ...finding.lines]).join("\n"),

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { findSmtpTargets } from "../../../provider/src/mail/intake/intake";
 import { buildStatusReport } from "../../../provider/src/cli/status/status";
-import type { Intake, IntakeDefect } from "../../../provider/src/mail/intake/model/intake";
+import type { Intake, ReportedIntakeDefect } from "../../../provider/src/mail/intake/model/intake";
 import { explainAsJson, nightOn } from "./situations";
 
 const stack = { service: "mail_service", addressId: "mail_ip", address: "192.0.2.25", node: "node-02" };
@@ -110,7 +110,7 @@ test("explain shows the reason that the health check has published", () => {
   );
 });
 
-const refusing = (defect: Pick<IntakeDefect, "part" | "name" | "problem" | "text" | "unit">): Intake => ({
+const refusing = (defect: Pick<ReportedIntakeDefect, "part" | "name" | "problem" | "text" | "unit">): Intake => ({
   outcome: "refusing",
   port: 25,
   defects: [{ ...defect, refuses: true }],

@@ -10,7 +10,11 @@ import { userInfo } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { pythonCommand } from "../../../provider/src/common/python";
-import { intakeProgram, type IntakeDefect, type IntakeRequest } from "../../../provider/src/mail/intake/model/intake";
+import {
+  intakeProgram,
+  type ReportedIntakeDefect,
+  type IntakeRequest,
+} from "../../../provider/src/mail/intake/model/intake";
 import { needsPython36, rhel8Node } from "../../node/node";
 
 async function serve(t: TestContext, talk: (socket: Socket) => void, path?: string) {
@@ -96,7 +100,9 @@ test("the intake test", needsPython36, async (t) => {
     const { outcome, defects = [] } = await probe(...args);
     return [
       outcome,
-      ...defects.map(({ part, problem, warns }: IntakeDefect) => `${part} ${problem}${warns ? " (warns)" : ""}`),
+      ...defects.map(
+        ({ part, problem, warns }: ReportedIntakeDefect) => `${part} ${problem}${warns ? " (warns)" : ""}`,
+      ),
     ].join(", ");
   }
 

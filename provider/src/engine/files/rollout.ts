@@ -17,7 +17,7 @@ import {
   unstageFiles,
   type FailedCommand,
   type CommandReport,
-  type TrialFinding,
+  type ReportedTrialFinding,
   type StagedView,
 } from "./script";
 import { recoverServices } from "./serviceRecovery";
@@ -321,7 +321,7 @@ async function stageOnAllNodes(
   );
   const reportsByNode = new Map<NodeRollout, readonly CommandReport[]>();
   const nodeFailures: string[] = [];
-  const findings = new Map<string, readonly TrialFinding[]>();
+  const findings = new Map<string, readonly ReportedTrialFinding[]>();
   let advice = "Correct the files.";
   let firstError: unknown;
   outcomes.forEach((outcome, index) => {

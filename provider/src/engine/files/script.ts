@@ -25,7 +25,7 @@ export interface FailedCommand extends CommandReport {
 }
 
 /** A problem that a trial of the service has detected. */
-export interface TrialFinding {
+export interface ReportedTrialFinding {
   readonly kind: string;
   /** The part of the service that the finding concerns, or an empty string. */
   readonly subject: string;
@@ -35,13 +35,13 @@ export interface TrialFinding {
 
 /** The result of probing the running service. */
 export interface ServiceProbeResult {
-  readonly findings: readonly TrialFinding[];
+  readonly findings: readonly ReportedTrialFinding[];
   /** A record of the service's responses, which a later probe compares against. */
   readonly state?: unknown;
 }
 
 /** A reason why a file cannot be managed as declared on a node. `problemFormatters` lists the kinds. */
-export interface FileProblem {
+export interface ReportedFileProblem {
   readonly kind: string;
   readonly path: string;
   readonly detail: string;
@@ -57,7 +57,7 @@ export interface FileInspection {
   /** The output of `crm_mon --version`. */
   readonly version?: string;
   readonly files: Readonly<Record<string, ObservedFile>>;
-  readonly problems: readonly FileProblem[];
+  readonly problems: readonly ReportedFileProblem[];
   readonly reports: readonly CommandReport[];
   /** Who has the node's lock, if the target has a lock and could not take it. */
   readonly lockedBy?: string;
@@ -122,7 +122,7 @@ export interface StageRequest {
 export interface StageResponse {
   readonly failed: readonly FailedCommand[];
   readonly reports: readonly CommandReport[];
-  readonly findings?: readonly TrialFinding[];
+  readonly findings?: readonly ReportedTrialFinding[];
 }
 
 export interface ActivateRequest {
@@ -347,7 +347,7 @@ export async function finishFiles(target: FileScriptTarget, paths: readonly stri
 }
 
 interface ProblemResponse {
-  readonly problems?: readonly FileProblem[];
+  readonly problems?: readonly ReportedFileProblem[];
 }
 
 interface ActivateResponse extends ProblemResponse {
@@ -445,7 +445,7 @@ function withPrintableOutput<Response extends ScriptResponse>(host: Host, respon
   };
 }
 
-const problemFormatters: Readonly<Record<string, (problem: FileProblem) => string>> = {
+const problemFormatters: Readonly<Record<string, (problem: ReportedFileProblem) => string>> = {
   "no-folder": ({ detail }) => `the directory ${detail} does not exist: create it on each node, or correct the path`,
   "link-on-the-way": ({ detail }) => `${detail} through a symbolic link: declare the real path`,
   link: ({ detail }) => `it is a symbolic link to ${detail}: declare the real path`,
@@ -466,7 +466,7 @@ const problemFormatters: Readonly<Record<string, (problem: FileProblem) => strin
 /** Throws a PacemakerError (conflict) that lists the file problems of all nodes, if there are any. */
 export function assertNoFileProblems(
   resource: string,
-  problemsByNode: readonly { readonly node: string; readonly problems: readonly FileProblem[] }[],
+  problemsByNode: readonly { readonly node: string; readonly problems: readonly ReportedFileProblem[] }[],
 ): void {
   const lines = problemsByNode.flatMap(({ node, problems }) =>
     problems.map(

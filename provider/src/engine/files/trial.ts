@@ -3,14 +3,14 @@ import { PacemakerError } from "../../common/errors";
 import { indent, type Warn } from "../../common/reporter";
 import type { FilesNode } from "./inspect";
 import type { NodeRollout } from "./nodeRollout";
-import { probeService, type TrialFinding } from "./script";
+import { probeService, type ReportedTrialFinding } from "./script";
 import { filesForCensoring } from "./transfer";
 
-export type { TrialFinding };
+export type { ReportedTrialFinding };
 
 /**
  * The commands that test the service that reads the files. The last line that each command prints is JSON of the form
- * `{ findings: TrialFinding[], state: unknown }`. Any other output yields a finding of kind "incomplete".
+ * `{ findings: ReportedTrialFinding[], state: unknown }`. Any other output yields a finding of kind "incomplete".
  */
 export interface Trial {
   /**
@@ -27,25 +27,25 @@ export interface Trial {
   /** The kinds of findings that make the change fail. Other kinds are warnings. */
   readonly refusing: readonly string[];
   /** Whether the user has accepted a finding of such a kind, which makes it a warning. */
-  readonly isAccepted?: (finding: TrialFinding) => boolean;
+  readonly isAccepted?: (finding: ReportedTrialFinding) => boolean;
   /** Adjusts a finding for a preview, in which other resources have not written their files yet. */
-  readonly inPreview: (finding: TrialFinding) => TrialFinding;
-  readonly describe: (finding: TrialFinding) => string;
+  readonly inPreview: (finding: ReportedTrialFinding) => ReportedTrialFinding;
+  readonly describe: (finding: ReportedTrialFinding) => string;
   /** Returns what the user can do about the findings that refused the staged files. */
-  readonly remedy: (findings: readonly TrialFinding[]) => string;
+  readonly remedy: (findings: readonly ReportedTrialFinding[]) => string;
   /** The last sentence of an error, which tells the user how to turn the trial off. */
   readonly howToSkip: string;
   readonly warn: Warn;
 }
 
-const formatFinding = (trial: Trial, finding: TrialFinding): string =>
+const formatFinding = (trial: Trial, finding: ReportedTrialFinding): string =>
   `${trial.describe(finding)}:\n${indent(finding.lines.join("\n") || "no output")}`;
 
-const isBlocking = (trial: Trial, finding: TrialFinding): boolean =>
+const isBlocking = (trial: Trial, finding: ReportedTrialFinding): boolean =>
   trial.refusing.includes(finding.kind) && !trial.isAccepted?.(finding);
 
 /** Returns the message of each finding that makes the change fail. */
-export function formatBlockingFindings(trial: Trial, findings: readonly TrialFinding[]): string[] {
+export function formatBlockingFindings(trial: Trial, findings: readonly ReportedTrialFinding[]): string[] {
   return findings.filter((finding) => isBlocking(trial, finding)).map((finding) => formatFinding(trial, finding));
 }
 
@@ -53,7 +53,7 @@ export function formatBlockingFindings(trial: Trial, findings: readonly TrialFin
 export function warnOfFindings(
   resource: string,
   trial: Trial,
-  byNode: ReadonlyMap<string, readonly TrialFinding[]>,
+  byNode: ReadonlyMap<string, readonly ReportedTrialFinding[]>,
 ): void {
   const nodesByMessage = new Map<string, Set<string>>();
   for (const [node, findings] of byNode)

@@ -85,10 +85,7 @@ function diagnoseLastAttempt({ status }: ClusterInspection, node: string): Diagn
   return [{ code: "fencing-failed", subject: node, nodes: [node], text, remedy }];
 }
 
-interface Obstacle {
-  readonly text: string;
-  readonly remedy?: Remedy;
-}
+type Obstacle = Pick<Diagnostic, "text" | "remedy">;
 
 /**
  * A node needs one device that works, or with a topology, one level of which all devices work. Its watchdog comes after

@@ -3,7 +3,7 @@
  * docs/reference/cli.md has a section for each rule.
  */
 import { isUndecided } from "../diagnosis/safeAdvice";
-import { clusterRules, disagreementRules } from "./rules/cluster";
+import { clusterRules, disagreementRule } from "./rules/cluster";
 import { constraintRules } from "./rules/constraints";
 import { earlyTakeoverRules } from "./rules/earlyTakeover";
 import type { LintEvidence, LintRules } from "./evidence";
@@ -16,7 +16,6 @@ import type { ServiceLint } from "./service";
 import type { Finding } from "../../common/finding";
 
 const findingRules = (service: ServiceLint): LintRules => ({
-  ...disagreementRules,
   ...clusterRules,
   ...fencingDeviceRules,
   ...resourceRules,
@@ -68,6 +67,6 @@ function applyRules(selectedRules: LintRules, evidence: LintEvidence, ignored: r
 /** Removes a finding's fix, which may stop or delete something although only one partition has reported the finding. */
 function withoutFix(finding: Finding): Finding {
   const { code, subject, text } = finding;
-  if (code in disagreementRules) return finding;
+  if (code === disagreementRule) return finding;
   return { code, subject, text, advice: "Run lint again for the fix when the hosts agree." };
 }

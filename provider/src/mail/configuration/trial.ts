@@ -1,6 +1,6 @@
 /** Defines the trial that tests a new Postfix configuration with a start and with SMTP sessions. */
 import type { FilesNode } from "../../engine/files/inspect";
-import type { TrialFinding, Trial } from "../../engine/files/trial";
+import type { ReportedTrialFinding, Trial } from "../../engine/files/trial";
 import type { Warn } from "../../common/reporter";
 import type { TimeoutScale } from "../../common/timeoutFactor";
 import { instanceOfConfigFolder, postfixServiceNames } from "../model/instance";
@@ -29,7 +29,7 @@ const harms: Readonly<Record<string, string>> = {
   "unprepared-hop": "the login at a next hop fails, and the node lacks SASL's plugins or the certificate authorities",
 };
 
-function describeFinding({ kind, subject }: TrialFinding): string {
+function describeFinding({ kind, subject }: ReportedTrialFinding): string {
   const server = serverDescriptions[subject] ?? subject;
   if (kind in harms) return `${harms[kind]} (${subject})`;
   switch (kind) {
@@ -76,7 +76,7 @@ function describeFinding({ kind, subject }: TrialFinding): string {
   }
 }
 
-function remedyFor(findings: readonly TrialFinding[]): string {
+function remedyFor(findings: readonly ReportedTrialFinding[]): string {
   const has = (wanted: string): boolean => findings.some(({ kind }) => kind === wanted);
   const names = new Set(findings.filter(({ kind }) => kind in harms).map(({ subject }) => `"${subject}"`));
   const ofPolicy = [
@@ -118,8 +118,8 @@ export interface TrialOptions {
 export function postfixTrial(options: TrialOptions): Trial {
   const { folder, paths, pathsOfOthers, accept = [], expectFile = "", expectation, warn, scale = {} } = options;
   const policy: StatedPolicy = { accept, expectFile, pathsOfOthers };
-  const isAccepted = ({ kind, subject }: TrialFinding): boolean => kind in harms && accept.includes(subject);
-  const mentionsFileOfOtherResource = ({ lines }: TrialFinding): boolean =>
+  const isAccepted = ({ kind, subject }: ReportedTrialFinding): boolean => kind in harms && accept.includes(subject);
+  const mentionsFileOfOtherResource = ({ lines }: ReportedTrialFinding): boolean =>
     lines.some((line) => pathsOfOthers.some((path) => line.includes(path)));
   return {
     staged: (node, isPreflight) => [

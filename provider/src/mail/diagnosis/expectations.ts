@@ -17,7 +17,7 @@ export async function checkExpectations(
 }
 
 /** Returns one finding for each broken expectation, with all nodes that give the same reply. */
-export function diagnoseExpectations({ service, byNode }: StackPolicy): MailDiagnostic[] {
+function diagnoseExpectations({ service, byNode }: StackPolicy): MailDiagnostic[] {
   function withNodes(textsOf: (report: PolicyReport) => readonly string[]): [string, string[]][] {
     const nodes = new Map<string, string[]>();
     for (const node of [...byNode.keys()].sort())

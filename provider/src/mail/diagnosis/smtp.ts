@@ -8,7 +8,7 @@ import { healthCheckOf, isHealthCheck, standingOf } from "../../pacemaker/model/
 import type { Cib } from "../../pacemaker/model/cib";
 import { fullUnitName, systemdUnitOf } from "../../pacemaker/model/unit";
 import { checksIntake } from "../../pacemaker/plan/healthCheck";
-import type { IntakeDefect } from "../intake/model/intake";
+import type { ReportedIntakeDefect } from "../intake/model/intake";
 import { quoteArgv } from "../../common/quote";
 import type { MailDiagnostic } from "./diagnostic";
 import { commandRemedy } from "../../common/finding";
@@ -81,7 +81,8 @@ export function diagnoseStandings(verdicts: readonly HealthVerdict[]): MailDiagn
     }));
 }
 
-const refusingDefects = ({ defects = [] }: SmtpProbe): IntakeDefect[] => defects.filter(({ refuses }) => refuses);
+const refusingDefects = ({ defects = [] }: SmtpProbe): ReportedIntakeDefect[] =>
+  defects.filter(({ refuses }) => refuses);
 
 /** Says where mail is not accepted, and why. Returns undefined if the probe shows no fault. */
 export function describeSmtpFault(probe: SmtpProbe): string | undefined {
@@ -221,7 +222,10 @@ export function describeSmtpWarnings(probe: SmtpProbe): string[] {
   ];
 }
 
-function describeTolerated({ service, node }: SmtpProbe, { name, problem, text, warns }: IntakeDefect): MailDiagnostic {
+function describeTolerated(
+  { service, node }: SmtpProbe,
+  { name, problem, text, warns }: ReportedIntakeDefect,
+): MailDiagnostic {
   const harmless =
     problem === "untested" ? ": that needs root" : `, but that does not keep ${service} from taking mail`;
   const harm = problem === "busy" ? `, and new clients of ${service} wait` : `, so ${service} turns some clients away`;

@@ -3,7 +3,7 @@ import { isFencingDevice, type Cib, type Primitive } from "./cib";
 import { parseDuration } from "./duration";
 import { resolveMeta } from "./inherited";
 import { includesNode } from "./nodeNames";
-import { isTrue, type Placement } from "./placement";
+import { isTrue, isFalse, type Placement } from "./placement";
 import { findProperty } from "./propertyNames";
 
 /** A fencing device in the CIB or in a program. Its agent has the prefix "stonith:". */
@@ -72,3 +72,7 @@ export const mayFence = (device: FencingDevice, node: string): boolean =>
 /** Returns the name by which the device knows the node. */
 export const plugOf = (device: FencingDevice, node: string): string =>
   hostMapOf(device).find(([name]) => includesNode([name], node))?.[1] ?? node;
+
+/** Whether the cluster fences a lost node at all. It does unless the property is false. */
+export const isFencingEnabled = ({ properties }: Placement): boolean =>
+  !isFalse(findProperty(properties, "stonith-enabled").value);

@@ -1,13 +1,7 @@
 /** The data from which causes are derived, and basic queries about resources, groups, bundles and nodes. */
-import { isCloneOrBundle } from "../../../pacemaker/model/inherited";
 import { isPromoted, type ConfigurationEvidence } from "../../../pacemaker/model/locations";
 import { indexBy, type Lookup } from "../../../pacemaker/model/lookup";
-import {
-  resourceAndAncestors,
-  primitivesIn,
-  type Placement,
-  type PlacedObject,
-} from "../../../pacemaker/model/placement";
+import { resourceAndAncestors, primitivesIn, type Placement } from "../../../pacemaker/model/placement";
 import type { SimulatedStatus } from "../../../pacemaker/model/simulatedStatus";
 import type { Diagnostic } from "../diagnostic";
 
@@ -128,7 +122,7 @@ function isContainer(bundle: string, id: string): boolean {
 /**
  * Whether the ID is that of an implicit resource of the bundle: a container, its IP address or its remote connection.
  */
-export function isImplicitResourceOf(bundle: string, id: string): boolean {
+function isImplicitResourceOf(bundle: string, id: string): boolean {
   return (
     isContainer(bundle, id) ||
     (id.startsWith(`${bundle}-`) && /^(ip-[\da-f.]+|\d+)$/i.test(id.slice(bundle.length + 1)))
@@ -158,13 +152,9 @@ export function activeNodesOf(evidence: Evidence, id: string, role?: string): st
       .flatMap((node) => hostNodesOf(evidence, node)),
   );
   const [first = [], ...others] = nodesByPart;
-  return resource && isBundle(resource)
+  return resource?.kind === "bundle"
     ? [...new Set(nodesByPart.flat())]
     : [...new Set(first)].filter((node) => others.every((nodes) => nodes.includes(node)));
-}
-
-function isBundle(resource: PlacedObject): boolean {
-  return isCloneOrBundle(resource) && resource.kind === "bundle";
 }
 
 /**

@@ -27,7 +27,7 @@ export function findFailedUnitStops({ resources, failures }: ClusterStatus, id: 
     .map((node) => ({ id, node, unit, command: killAndCleanUpCommand(id, node, unit) }));
 }
 
-export function killAndCleanUpCommand(id: string, node: string, unit: string): string {
+function killAndCleanUpCommand(id: string, node: string, unit: string): string {
   const quoted = quoteArgv([unit]);
   // "stop" waits until the unit has ended. The probe of a unit that is still stopping gets no result for minutes.
   // "kill" fails if the unit has ended already, so the commands are not joined by "&&".

@@ -1,5 +1,4 @@
 /** Combines all kinds of cause into the reasons why a resource is not started or not promoted. */
-import { findProperty } from "../../../pacemaker/model/propertyNames";
 import { resolveMeta, commandToRemoveMeta } from "../../../pacemaker/model/inherited";
 import { isFalse, isTrue, primitivesIn } from "../../../pacemaker/model/placement";
 import {
@@ -47,6 +46,7 @@ import {
 } from "../../../common/finding";
 import { groupEntries } from "../../../common/groups";
 import { clearHistoryRemedy } from "./failedStop";
+import { isFencingEnabled } from "../../../pacemaker/model/fencing";
 
 /**
  * Diagnoses why Pacemaker does not start the resources. A cause that excludes only some nodes is reported only if no
@@ -255,10 +255,9 @@ function describeUncleanNode({ placement, simulated }: Evidence, name: string): 
 /** Diagnoses the nodes that cannot run resources, except cleanly offline and standby nodes, which callers report. */
 export function diagnoseUnusableNodes(evidence: Evidence): Diagnostic[] {
   const { placement, simulated } = evidence;
-  const isFencingEnabled = !isFalse(findProperty(placement.properties, "stonith-enabled").value);
   return simulated.nodes.flatMap((node): Diagnostic | [] => {
     const { name } = node;
-    if (node.unclean && isFencingEnabled)
+    if (node.unclean && isFencingEnabled(placement))
       return {
         code: "node-unclean",
         subject: name,

@@ -1,5 +1,11 @@
 /** Lint rules for the whole cluster and its nodes: disagreements, fencing, quorum, maintenance and standby. */
-import { enabledFencingDevices, fencingDevices, isFencedByWatchdog, mayFence } from "../../../pacemaker/model/fencing";
+import {
+  enabledFencingDevices,
+  fencingDevices,
+  isFencedByWatchdog,
+  mayFence,
+  isFencingEnabled,
+} from "../../../pacemaker/model/fencing";
 import { describeMetaSource, commandToRemoveMeta, unmanagingSettings } from "../../../pacemaker/model/inherited";
 import { isFalse, isTrue } from "../../../pacemaker/model/placement";
 import { findProperty } from "../../../pacemaker/model/propertyNames";
@@ -9,9 +15,18 @@ import { hasGate } from "./withoutQuorum";
 import { formatFinding, fixCommand } from "../../../common/finding";
 import { diagnoseDisagreements } from "../../diagnosis/membership";
 
+export const disagreementRule = "nodes-disagree";
+
 export const clusterRules = {
+  [disagreementRule]: ({ view }) =>
+    (view ? diagnoseDisagreements(view) : []).map((diagnostic) => ({
+      subject: diagnostic.subject || "cluster",
+      text: `The hosts do not agree: ${formatFinding(diagnostic)}.`,
+      advice: `Repair that first. "pulumi-pacemaker explain" shows what it means for the resources.`,
+    })),
+
   "no-fencing": (evidence) => {
-    const { name, value: enabled } = fencingProperty(evidence);
+    const { name, value: enabled } = findProperty(evidence.placement.properties, "stonith-enabled");
     if (votingNodeNames(evidence).length < 2) return [];
     const devices = fencingDevices(evidence.cib);
     if (isFalse(enabled) && hasGate(evidence.cib)) return [];
@@ -40,9 +55,9 @@ export const clusterRules = {
   },
 
   "unfenced-node": (evidence) => {
-    const { value: enabled } = fencingProperty(evidence);
     const devices = enabledDevices(evidence);
-    if (isFalse(enabled) || devices.length === 0 || isFencedByWatchdog(evidence.placement)) return [];
+    if (!isFencingEnabled(evidence.placement) || devices.length === 0 || isFencedByWatchdog(evidence.placement))
+      return [];
     return votingNodeNames(evidence)
       .filter((node) => !devices.some((device) => mayFence(device, node)))
       .map((node) => ({
@@ -129,8 +144,6 @@ export const clusterRules = {
       : [],
 } satisfies Record<string, LintRule>;
 
-const fencingProperty = ({ placement }: LintEvidence) => findProperty(placement.properties, "stonith-enabled");
-
 const fencingRemedy = (name: string): string =>
   `Declare a StonithDevice, and "${name}": true in ClusterProperties; or run "pcs stonith create", then "pcs property set ` +
   `${name}=true". A relay with a queue on each node can have "waitForQuorum: false" instead.`;
@@ -178,12 +191,3 @@ function findUnmanagedResources({ placement, now }: LintEvidence): LintProblem[]
     }
   return [...problems.values()];
 }
-
-export const disagreementRules: Readonly<Record<string, LintRule>> = {
-  "nodes-disagree": ({ view }) =>
-    (view ? diagnoseDisagreements(view) : []).map((diagnostic) => ({
-      subject: diagnostic.subject || "cluster",
-      text: `The hosts do not agree: ${formatFinding(diagnostic)}.`,
-      advice: `Repair that first. "pulumi-pacemaker explain" shows what it means for the resources.`,
-    })),
-};

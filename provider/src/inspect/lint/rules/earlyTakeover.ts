@@ -13,11 +13,10 @@ import {
   detectsDuplicate,
   isStorage,
 } from "../../../pacemaker/model/earlyTakeover";
-import { enabledFencingDevices } from "../../../pacemaker/model/fencing";
+import { enabledFencingDevices, isFencingEnabled } from "../../../pacemaker/model/fencing";
 import { isPackageAgent } from "../../../pacemaker/model/healthCheck";
 import { commandToRemoveMeta, resolveMeta } from "../../../pacemaker/model/inherited";
 import { isFalse } from "../../../pacemaker/model/placement";
-import { findProperty } from "../../../pacemaker/model/propertyNames";
 import { findResourcesThatNeedFencing } from "../../../pacemaker/model/startupFencing";
 import { votingNodeNames, type LintEvidence, type LintProblem, type LintRule } from "../evidence";
 import { fixCommand } from "../../../common/finding";
@@ -111,9 +110,9 @@ function findRetriedDevices({ cib, placement, now }: LintEvidence): LintProblem[
 }
 
 /** A transaction removes the mark together with such a change, so this resource was made by hand or by an older version. */
-function findUnfencedStarts({ cib, placement: { properties } }: LintEvidence): LintProblem[] {
-  const isFencingOn = !isFalse(findProperty(properties, "stonith-enabled").value);
-  if (!cib.ids.has(startupMarkId) || !isFalse(properties["startup-fencing"]) || !isFencingOn) return [];
+function findUnfencedStarts({ cib, placement }: LintEvidence): LintProblem[] {
+  if (!cib.ids.has(startupMarkId) || !isFalse(placement.properties["startup-fencing"]) || !isFencingEnabled(placement))
+    return [];
   return findResourcesThatNeedFencing(cib).map((id) => ({
     subject: id,
     text: `It needs fencing, but "waitForFencing: false" has turned off the fencing of a node that is missing when the cluster starts.`,

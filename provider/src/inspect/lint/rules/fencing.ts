@@ -11,6 +11,7 @@ import {
   misusesWatchdogName,
   namedNodesOf,
   watchdogId,
+  isFencingEnabled,
   type FencingDevice,
 } from "../../../pacemaker/model/fencing";
 import { isFalse } from "../../../pacemaker/model/placement";
@@ -70,8 +71,7 @@ export const fencingDeviceRules = {
 
 function findBannedDevices(evidence: LintEvidence): LintProblem[] {
   const { cib, placement, now } = evidence;
-  if (isFalse(findProperty(placement.properties, "stonith-enabled").value) || votingNodeNames(evidence).length < 2)
-    return [];
+  if (!isFencingEnabled(placement) || votingNodeNames(evidence).length < 2) return [];
   const devices = enabledFencingDevices(cib, placement, now).filter(({ id }) => id !== watchdogId);
   const allowed = new Map(devices.map(({ id }) => [id, nodesThatMayRun(cib, evidence, id)]));
   const canFence = (device: FencingDevice, node: string): boolean =>
@@ -132,10 +132,9 @@ function findWatchdogLevelProblem(
 export const watchdogFallbackRules = {
   "unreached-watchdog": (evidence) => {
     const { placement } = evidence;
-    const isFenced = !isFalse(findProperty(placement.properties, "stonith-enabled").value);
     // A negative wait is derived from sbd's settings, which the CIB does not have.
     const wait = secondsOf(evidence, "stonith-watchdog-timeout");
-    if (!isFenced || !isFencedByWatchdog(placement) || wait === undefined) return [];
+    if (!isFencingEnabled(placement) || !isFencedByWatchdog(placement) || wait === undefined) return [];
     const reasons = votingNodeNames(evidence).map((node) => ({ node, reason: explainFor(evidence, node, wait) }));
     return [...new Set(reasons.flatMap(({ reason }) => reason ?? []))].map((reason): LintProblem => {
       const nodes = reasons.filter((one) => one.reason === reason).map(({ node }) => node);

@@ -21,7 +21,7 @@ export interface IntakeRequest {
 }
 
 /** A problem of one part that a message needs. */
-export interface IntakeDefect {
+export interface ReportedIntakeDefect {
   readonly part:
     | "queue"
     | "milter"
@@ -69,7 +69,7 @@ export interface IntakeDefect {
 }
 
 /** The result of the intake test. It is part of the JSON output of `explain` and `status`. */
-export type Intake = { readonly defects?: readonly IntakeDefect[] } &
+export type Intake = { readonly defects?: readonly ReportedIntakeDefect[] } &
   /** Postfix's configuration has no SMTP service at the address. */
   (
     | { readonly outcome: "not configured" }

@@ -51,7 +51,7 @@ PREDICATES = {
 
 
 class Defect(NamedTuple):
-    """`IntakeDefect` in mail/intake/model/intake.ts describes the fields."""
+    """`ReportedIntakeDefect` in mail/intake/model/intake.ts describes the fields."""
 
     part: str
     name: str
