@@ -4,7 +4,7 @@ import test, { describe } from "node:test";
 import { explainResources } from "../../../provider/src/cli/explain/answer";
 import { formatExplanation } from "../../../provider/src/cli/explain/text";
 import { buildStatusReport } from "../../../provider/src/cli/status/status";
-import type { MailDiagnostic } from "../../../provider/src/mail/diagnosis/diagnostic";
+import type { Diagnostic } from "../../../provider/src/inspect/diagnosis/diagnostic";
 import {
   subjectIs,
   commandRemedy,
@@ -14,13 +14,14 @@ import {
   formatFinding,
   formatSummary,
   findingToJson,
+  type Finding,
 } from "../../../provider/src/common/finding";
 import { collectFindings, type Findings } from "../../../provider/src/inspect/diagnosis/explain";
 import { rankCauses } from "../../../provider/src/inspect/diagnosis/rootCauses";
 import { explainAsJson, nightOn, suites } from "./situations";
 
 /** Replaces all wording with one text, which contains phrases and a command from other diagnostics. */
-function reword(diagnostic: MailDiagnostic): MailDiagnostic {
+function reword(diagnostic: Diagnostic): Diagnostic {
   const text = `(UNCLEAN) because it failed there for an unknown reason: run "pcs cluster destroy" to remove the dependency`;
   const { remedy } = diagnostic;
   return { ...diagnostic, text, shortText: text, ...(remedy && { remedy: { ...remedy, text: "" } }) };
@@ -37,7 +38,7 @@ function rewordAll(findings: Findings): Findings {
   };
 }
 
-const outline = (diagnostics: readonly MailDiagnostic[]) =>
+const outline = (diagnostics: readonly Finding[]) =>
   diagnostics.map(({ code, subject, remedy }) => [code, subject, ...(remedy?.commands ?? [])].join(" | "));
 
 for (const suite of suites)
@@ -91,7 +92,7 @@ test("an agent's exit reason is never offered as a command", () => {
 });
 
 describe("formats", () => {
-  const disabled: MailDiagnostic = { code: "disabled", ...subjectIs("my_web", "off") };
+  const disabled: Diagnostic = { code: "disabled", ...subjectIs("my_web", "off") };
   const command = `cibadmin --delete --xpath "//*[@id='a']/nvpair"`;
 
   test("a remedy is part of an error's line, and is listed separately in JSON", () => {
