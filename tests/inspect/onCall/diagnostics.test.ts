@@ -4,7 +4,6 @@ import test, { describe } from "node:test";
 import { explainResources } from "../../../provider/src/cli/explain/answer";
 import { formatExplanation } from "../../../provider/src/cli/explain/text";
 import { buildStatusReport } from "../../../provider/src/cli/status/status";
-import type { Diagnostic } from "../../../provider/src/inspect/diagnosis/diagnostic";
 import {
   subjectIs,
   commandRemedy,
@@ -21,7 +20,7 @@ import { rankCauses } from "../../../provider/src/inspect/diagnosis/rootCauses";
 import { explainAsJson, nightOn, suites } from "./situations";
 
 /** Replaces all wording with one text, which contains phrases and a command from other diagnostics. */
-function reword(diagnostic: Diagnostic): Diagnostic {
+function reword<One extends Finding>(diagnostic: One): One {
   const text = `(UNCLEAN) because it failed there for an unknown reason: run "pcs cluster destroy" to remove the dependency`;
   const { remedy } = diagnostic;
   return { ...diagnostic, text, shortText: text, ...(remedy && { remedy: { ...remedy, text: "" } }) };
