@@ -91,7 +91,7 @@ test("an agent's exit reason is never offered as a command", () => {
 });
 
 describe("formats", () => {
-  const disabled: Diagnostic = { code: "disabled", ...subjectIs("my_web", "off") };
+  const disabled: Finding = { code: "disabled", ...subjectIs("my_web", "off") };
   const command = `cibadmin --delete --xpath "//*[@id='a']/nvpair"`;
 
   test("a remedy is part of an error's line, and is listed separately in JSON", () => {
