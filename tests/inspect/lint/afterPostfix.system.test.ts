@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import test from "node:test";
 import { findLateServers } from "../../../provider/src/mail/lint/afterPostfix";
-import { parseListeners } from "../../../provider/src/mail/lint/listeners";
+import { parseListeners } from "../../../provider/src/mail/lint/owners";
 import { serverUsesProgram, type ServerUse } from "../../../provider/src/mail/lint/uses";
 
 type Values = Record<string, string>;
@@ -114,7 +114,7 @@ for (const [what, [units, main, master = {}, sockets = {}]] of Object.entries(ca
       listeners,
     );
     assert.deepEqual(
-      problems.map(({ object }) => object),
+      problems.map(({ subject }) => subject),
       units.split(" ").filter((id) => id.endsWith("!")),
     );
   });

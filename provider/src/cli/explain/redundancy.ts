@@ -6,7 +6,7 @@ import { readVotes } from "../../pacemaker/nodes/votes";
 import { simulate } from "../../pacemaker/cib/simulate";
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
 import { diagnoseOtherNodes } from "../../inspect/diagnosis/causes/otherNodes";
-import { formatSummary } from "../../inspect/diagnosis/diagnostic";
+import { formatSummary } from "../../common/finding";
 import type { ClusterInspection, LiveInspection } from "../../inspect/diagnosis/inspectCluster";
 import { describeSymptom } from "../../mail/diagnosis/smtp";
 import { withBans, withNodesInStandby } from "../../pacemaker/model/hypotheticalCluster";
@@ -16,7 +16,7 @@ import { explainSurvivorQuorumLoss } from "../../pacemaker/model/survivorVotes";
 import type { Votes } from "../../pacemaker/model/votes";
 import { stableNodesOf } from "../../mail/intake/intake";
 import type { Explanation } from "./answer";
-import { describeMissingNodes } from "../../mail/diagnosis/gate";
+import { describeMissingNodes } from "../../mail/diagnosis/splitCluster";
 
 /** The loss of one node, and the primitives that must go on without it. */
 interface Loss {

@@ -1,5 +1,6 @@
 /** The contract between the generic code and the service that the cluster keeps available. mail/service/index.ts fulfils it. */
 import type { Cib, Primitive } from "../../pacemaker/model/cib";
+import type { ServiceLint } from "../../inspect/lint/service";
 
 /**
  * A `Deployment` has one. The files named hooks.ts in engine/, resources/ and machines/ each add the member that their
@@ -7,6 +8,7 @@ import type { Cib, Primitive } from "../../pacemaker/model/cib";
  */
 export interface Service {
   readonly stacks: StackFinder;
+  readonly lint: ServiceLint;
 }
 
 /** A service with the floating addresses at which it is reached. */

@@ -4,8 +4,7 @@
  */
 import { sessionIfKnown } from "../../engine/lifecycle/context";
 import { holdsUnknown } from "../../engine/lifecycle/schema";
-import { inspectPostfix, findServerUses } from "../../inspect/lint/collect/collect";
-import type { PostfixSnapshot } from "../../inspect/lint/evidence";
+import { inspectPostfix, findServerUses, type PostfixSnapshot } from "../lint/evidence";
 import { afterPostfixRule, findFollowedPostfixes, findLateServers } from "../lint/afterPostfix";
 import type { GroupMember } from "../lint/owners";
 import { mainParametersForNode, type DeclaredPostfix } from "../configuration/model/desiredFiles";
@@ -48,8 +47,8 @@ export async function reportMembersAfterPostfix(deployment: Deployment, checked:
       const { node, settings, listeners } = await readPlannedPostfix(session, id, instance, configurations);
       const uses = node === "" ? [] : await findServerUses(session, node, settings).catch(() => []);
       for (const problem of findLateServers(members, id, uses, listeners))
-        if (session.reporter.isFirst("finding", afterPostfixRule, problem.object))
-          session.reporter.finding({ name: afterPostfixRule, ...problem });
+        if (session.reporter.isFirst("finding", afterPostfixRule, problem.subject))
+          session.reporter.finding({ code: afterPostfixRule, ...problem });
     }
   }
 }

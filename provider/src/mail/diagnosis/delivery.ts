@@ -1,20 +1,26 @@
 /** Diagnoses mail that Postfix has accepted and that does not leave, and certificates that expire. */
-import { stackAgentOf } from "../../pacemaker/model/stackAgents";
+import { stackAgentOf, stackAgentId } from "../../pacemaker/model/stackAgents";
 import { findExpiringCertificates } from "../configuration/model/certificates";
-import { patienceSeconds, type WaitingMail } from "../intake/model/delivery";
-import { countQueuedMessages, type Queue } from "../queues/model/queues";
+import {
+  patienceSeconds,
+  type WaitingMail,
+  type DeliveryReport,
+  type Stall,
+  type StuckMail,
+} from "../intake/model/delivery";
+import { countQueuedMessages, describeAge, type Queue, type QueueStatus } from "../queues/model/queues";
 import type { NodeDelivery } from "../intake/delivery";
 import { stableNodesOf, type ClusterView } from "../intake/intake";
 import { isSameHost, type Queues } from "../queues/queues";
-import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
-import {
-  isPassive,
-  diagnosePause,
-  diagnoseFinding,
-  diagnoseUnchecked,
-  type Place,
-  type Finding,
-} from "./deliveryTexts";
+import type { MailDiagnostic } from "./diagnostic";
+import { commandRemedy, inlineRemedy, type Remedy } from "../../common/finding";
+import type { Cib } from "../../pacemaker/model/cib";
+import { describeHandicaps, visitCommands } from "../queues/model/drainHandicaps";
+import { findHandicaps } from "../queues/model/drainTies";
+import { formatPostfixCommand } from "../model/instance";
+import { formatDrainCommand } from "../queues/strandedMail";
+import { quoteArgv } from "../../common/quote";
+import { restartCommand } from "./smtp";
 
 /** @param deliveries the result of `readDeliveries` for the same queues */
 export function diagnoseDeliveries(
@@ -22,7 +28,7 @@ export function diagnoseDeliveries(
   queuesByService: ReadonlyMap<string, Queues>,
   deliveries: ReadonlyMap<string, ReadonlyMap<string, NodeDelivery>>,
   now = Date.now(),
-): Diagnostic[] {
+): MailDiagnostic[] {
   return [...queuesByService].flatMap(([service, { instance, found }]) => {
     const byNode = deliveries.get(service) ?? new Map<string, NodeDelivery>();
     const reports = [...byNode].flatMap(([node, one]) => ("output" in one ? [[node, one.output] as const] : []));
@@ -32,7 +38,7 @@ export function diagnoseDeliveries(
       ...[...found.keys()]
         .sort()
         .flatMap((node) => diagnoseQueue(view, { service, instance, node, queue: found.get(node)! }, byNode.get(node))),
-      ...findExpiringCertificates(certificates, now).map(({ path, nodes, text }): Diagnostic => ({
+      ...findExpiringCertificates(certificates, now).map(({ path, nodes, text }): MailDiagnostic => ({
         code: "certificate-expiry",
         subject: service,
         nodes,
@@ -43,7 +49,7 @@ export function diagnoseDeliveries(
   });
 }
 
-function diagnoseQueue(view: ClusterView, place: Place, delivery: NodeDelivery | undefined): Diagnostic[] {
+function diagnoseQueue(view: ClusterView, place: Place, delivery: NodeDelivery | undefined): MailDiagnostic[] {
   const { service, node, queue } = place;
   const details = delivery && "output" in delivery ? delivery.output.queue : undefined;
   // Without root, the age is that of all messages, also of those on hold.
@@ -55,7 +61,9 @@ function diagnoseQueue(view: ClusterView, place: Place, delivery: NodeDelivery |
         overdueSeconds: 0,
         reason: "",
       };
-  const report = (mail: Finding): Diagnostic[] => [diagnoseFinding(view.cib, place, withAgeOfQueue(mail, queue))];
+  const report = (mail: StalledMail): MailDiagnostic[] => [
+    diagnoseStalledMail(view.cib, place, withAgeOfQueue(mail, queue)),
+  ];
   const stall = details?.stall;
   if (stall?.cause === "bounces" && !isPassive(queue)) return report(stall);
   if (!waiting || waiting.messages === 0) return [];
@@ -71,6 +79,121 @@ function diagnoseQueue(view: ClusterView, place: Place, delivery: NodeDelivery |
 }
 
 /** A sample may lack the oldest message. The count has its age, unless that may be of a message on hold. */
-function withAgeOfQueue(mail: Finding, { hold, oldestSeconds }: Queue): Finding {
+function withAgeOfQueue(mail: StalledMail, { hold, oldestSeconds }: Queue): StalledMail {
   return mail.sample && hold === 0 ? { ...mail, seconds: Math.max(mail.seconds, oldestSeconds) } : mail;
+}
+
+/** One node of one Postfix resource. */
+export interface Place {
+  readonly service: string;
+  readonly instance: string;
+  readonly node: string;
+  readonly queue: QueueStatus;
+}
+
+/** Mail that does not leave. It is `undrained` if no automatic drain runs, and `overdue` if that has not tried it. */
+export interface StalledMail extends Omit<Stall, "cause"> {
+  readonly cause: Stall["cause"] | StuckMail["cause"] | "undrained" | "overdue";
+}
+
+const isPassive = ({ runs, isDraining }: QueueStatus): boolean => !runs || isDraining === true;
+
+function diagnosePause(service: string, node: string, { pauseTable }: DeliveryReport): MailDiagnostic[] {
+  if (!pauseTable) return [];
+  const text = `the nftables table ${pauseTable} on ${node} drops new connections to ${service}, although no move is under way. Delete it there`;
+  const remedy = commandRemedy(quoteArgv(["nft", "delete", "table", "inet", pauseTable]), "");
+  return [{ code: "connections-paused", subject: service, nodes: [node], text, remedy }];
+}
+
+function diagnoseStalledMail(cib: Cib, place: Place, stalled: StalledMail): MailDiagnostic {
+  const { cause, messages, seconds, reason, sample } = stalled;
+  const { service, instance, node, queue } = place;
+  const count = `${messages} ${messages === 1 ? "message" : "messages"}`;
+  const share = sample && sample.affected < sample.read ? `${sample.affected} in a sample of ${sample.read}` : "";
+  const why = [share, reason].filter(Boolean).join(": ");
+  const mail = `${count} for up to ${describeAge(seconds)}${why && ` (${why})`}`;
+  const drain = stackAgentId(service, "drain");
+  const identity = { subject: service, nodes: [node] };
+  const stalls = (text: string, remedy?: Remedy): MailDiagnostic => ({
+    ...identity,
+    code: "mail-stalls",
+    text: `mail does not leave ${node}: ${text}`,
+    ...(remedy && { remedy }),
+  });
+  const waits = (remark: string, advice: string): MailDiagnostic => {
+    const [text, remedy] = wayOut(cib, place, cause, advice);
+    return {
+      ...identity,
+      code: "mail-waits",
+      text: `mail waits on ${node}, where ${service} does not run: ${mail}${remark}. ${text}`,
+      remedy,
+    };
+  };
+  switch (cause) {
+    case "undrained":
+      return waits("", "Deliver it");
+    case "overdue":
+      return waits(`. ${drain} has not delivered it ("journalctl -t ${drain}" there says why)`, "Deliver it");
+    case "unbound":
+      return waits(". The node lacks the address from which Postfix sends", "Deliver it");
+    case "failed":
+      return waits(
+        `. ${drain} cannot deliver it, and keeps it`,
+        "Remove the cause if it lies with this node. Then deliver the mail, or return it",
+      );
+    case "expired":
+      return waits(`. Its lifetime is over, and ${drain} keeps it`, "Try it once more, or return it");
+    case "bounces":
+      return stalls(
+        `the relay has bounced ${count} in the last ${describeAge(seconds)}, and has taken none since (${reason}). ` +
+          `Have the relay accept this mail, and tell the senders, whose notices it may have refused too`,
+      );
+    case "limit":
+      return stalls(
+        `the active queue is full, which has held up ${mail}. Wait for the backlog, or change these limits`,
+      );
+    case "busy":
+      return stalls(`a busy filter or mail store has held up ${mail}. Wait for it, or give it more workers`);
+    case "qmgr":
+    case "pickup":
+      if (isPassive(queue)) return waits("", "Deliver it");
+      return stalls(
+        `${cause} has not taken up ${mail}. ` +
+          `Read Postfix's log there (journalctl -e SYSLOG_FACILITY=2), and if ${cause} hangs, restart Postfix`,
+        commandRemedy(restartCommand(cib, service, node), ""),
+      );
+    case "hop":
+    case "everywhere": {
+      const advice = "Remove the cause. Then try all of it at once";
+      const [text, remedy] = isPassive(queue)
+        ? wayOut(cib, place, cause, advice)
+        : [`${advice} on ${node}`, commandRemedy(formatPostfixCommand(instance, queue.folder, "postqueue -f"), "")];
+      return stalls(`${mail}. ${text}`, remedy);
+    }
+  }
+}
+
+/** Advises a drain by hand with the words `advice`, or a move if the passive node lacks a part of the stack. */
+function wayOut(
+  cib: Cib,
+  { service, instance, node, queue }: Place,
+  cause: StalledMail["cause"],
+  advice: string,
+): [string, Remedy] {
+  // Advise a drain if none has run yet: the mail may be deliverable without the active node's storage and routes.
+  const handicaps = cause === "undrained" ? [] : findHandicaps(cib, service, queue.directory);
+  if (handicaps.length === 0 && cause !== "unbound")
+    return [advice, commandRemedy(formatDrainCommand(node, instance), "")];
+  return [
+    `${handicaps.length > 0 ? `${describeHandicaps(handicaps)}. ` : ""}Move Postfix there`,
+    inlineRemedy(
+      visitCommands(cib, service, node),
+      (move, clear) => ` with ${move}. When the queue is empty, run ${clear}`,
+    ),
+  ];
+}
+
+function diagnoseUnchecked({ service, node }: Place, obstacle = "that needs root"): MailDiagnostic {
+  const text = `whether ${service} delivers its queue on ${node} could not be checked: ${obstacle}`;
+  return { code: "smtp-remark", subject: service, nodes: [node], details: ["delivery"], text };
 }

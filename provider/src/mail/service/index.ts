@@ -5,6 +5,7 @@ import { reportMembersAfterPostfix } from "../agents/afterPostfix";
 import { warnOfGraceLimits } from "../agents/graceLimits";
 import { addPostfixSettings, describePostfixSettings } from "../configuration/installedSettings";
 import { verifyOnRefresh, verifyStarted } from "../intake/verify";
+import { mailLint } from "../lint";
 import { findReaders, findReadingStacks, readersOfFiles } from "../model/fileReaders";
 import { findStackMembers, hasPostfixOfUnit } from "../model/stacks";
 import { warnOfDrainLimits } from "../queues/drainLimits";
@@ -31,6 +32,7 @@ import { assertNotUsedByPostfix } from "./usedByPostfix";
 
 export const mail: Service = {
   stacks: { findMembers: findStackMembers, readersOfFiles, findReaders, findReadingStacks },
+  lint: mailLint,
   engine: {
     previewResource: reportMembersAfterPostfix,
     async previewProgram(session, program) {

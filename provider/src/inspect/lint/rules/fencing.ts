@@ -1,4 +1,4 @@
-/** Lint rules for fencing devices and levels that would not fence a node. */
+/** Lint rules for fencing devices, levels and watchdogs that would not fence a node. */
 import { describeFailure, faultsOf } from "../../fencing/trial";
 import { nodesThatMayRun } from "../../../pacemaker/model/devicePlacement";
 import { describeSharedMachine, findSharedMachines, sameMachineRule } from "../../../pacemaker/model/fenceAgent";
@@ -11,6 +11,7 @@ import {
   misusesWatchdogName,
   namedNodesOf,
   watchdogId,
+  isFencingEnabled,
   type FencingDevice,
 } from "../../../pacemaker/model/fencing";
 import { isFalse } from "../../../pacemaker/model/placement";
@@ -22,6 +23,8 @@ import {
   type FencingLevelInCib,
 } from "../../../pacemaker/plan/stonithLevel";
 import { votingNodeNames, type LintEvidence, type LintProblem, type LintRule } from "../evidence";
+import { parseDuration } from "../../../pacemaker/model/duration";
+import { explainUnreachedWatchdog, sufficientTimeout } from "../../../pacemaker/model/watchdogFallback";
 
 export const fencingDeviceRules = {
   [sameMachineRule]: ({ deviceTrials = [], placement }) =>
@@ -31,9 +34,9 @@ export const fencingDeviceRules = {
     ).map((shared) => {
       const { problem, advice } = describeSharedMachine(shared);
       return {
-        object: shared.devices[0]!.id,
-        why: `${problem}: fencing one of these nodes may switch off another one, and counts as a success.`,
-        otherwise: advice,
+        subject: shared.devices[0]!.id,
+        text: `${problem}: fencing one of these nodes may switch off another one, and counts as a success.`,
+        advice,
       };
     }),
 
@@ -42,9 +45,9 @@ export const fencingDeviceRules = {
       faultsOf(trial)
         .filter(({ isRoot }) => isRoot)
         .map((fault) => ({
-          object: trial.device.id,
-          why: `It could not fence ${fault.node} now: ${describeFailure(trial.device, fault)}.`,
-          otherwise: trial.isDown
+          subject: trial.device.id,
+          text: `It could not fence ${fault.node} now: ${describeFailure(trial.device, fault)}.`,
+          advice: trial.isDown
             ? "Check the device, the network to it, and its address and password."
             : `Check the plug of ${fault.node}: in "hosts" of a StonithDevice, or in pcmk_host_map.`,
         })),
@@ -57,7 +60,7 @@ export const fencingDeviceRules = {
       .filter(misusesWatchdogName)
       .map((device) => {
         const { problem, advice } = describeWatchdogMisuse(device);
-        return { object: device.id, why: `${problem}.`, otherwise: advice };
+        return { subject: device.id, text: `${problem}.`, advice };
       }),
 
   "watchdog-level": (evidence) =>
@@ -68,8 +71,7 @@ export const fencingDeviceRules = {
 
 function findBannedDevices(evidence: LintEvidence): LintProblem[] {
   const { cib, placement, now } = evidence;
-  if (isFalse(findProperty(placement.properties, "stonith-enabled").value) || votingNodeNames(evidence).length < 2)
-    return [];
+  if (!isFencingEnabled(placement) || votingNodeNames(evidence).length < 2) return [];
   const devices = enabledFencingDevices(cib, placement, now).filter(({ id }) => id !== watchdogId);
   const allowed = new Map(devices.map(({ id }) => [id, nodesThatMayRun(cib, evidence, id)]));
   const canFence = (device: FencingDevice, node: string): boolean =>
@@ -89,11 +91,11 @@ function findBannedDevices(evidence: LintEvidence): LintProblem[] {
     if (missed.length === 0) return [];
     const [only] = allowed.get(device.id)!;
     return {
-      object: device.id,
-      why:
+      subject: device.id,
+      text:
         `It cannot fence ${missed.join(", ")}, because ${only === undefined ? "no node may run it" : `only ${only} may run it`}. ` +
         `A lost node has to be fenced by another node.`,
-      otherwise: isFalse(placement.properties["symmetric-cluster"])
+      advice: isFalse(placement.properties["symmetric-cluster"])
         ? `Give it a location constraint with a score of 0 or more for each other node, because symmetric-cluster is false.`
         : `Remove the location constraints that keep it from the other nodes. Any negative score does that.`,
     };
@@ -106,13 +108,13 @@ function findWatchdogLevelProblem(
 ): LintProblem | undefined {
   if (!isFencedByWatchdog(placement))
     return {
-      object: id,
-      why: `This level never succeeds: it needs the device "watchdog", but the cluster does not fence by watchdog.`,
-      otherwise: `Give the Cluster the input "watchdog", or remove the level.`,
+      subject: id,
+      text: `This level never succeeds: it needs the device "watchdog", but the cluster does not fence by watchdog.`,
+      advice: `Give the Cluster the input "watchdog", or remove the level.`,
     };
-  const otherwise = `Give "watchdog" a level of its own, after all others.`;
+  const advice = `Give "watchdog" a level of its own, after all others.`;
   const shared = explainSharedWatchdogLevel(devices);
-  if (shared) return { object: id, why: `${shared}.`, otherwise };
+  if (shared) return { subject: id, text: `${shared}.`, advice };
   const skipping = placement.nodes
     .map(({ name }) => name)
     .filter((node) => {
@@ -121,8 +123,52 @@ function findWatchdogLevelProblem(
     });
   if (skipping.length === 0) return undefined;
   return {
-    object: id,
-    why: `Pacemaker skips this level if ${skipping.join(" or ")} is lost: it waits for the watchdog only in the last level.`,
-    otherwise,
+    subject: id,
+    text: `Pacemaker skips this level if ${skipping.join(" or ")} is lost: it waits for the watchdog only in the last level.`,
+    advice,
   };
+}
+
+export const watchdogFallbackRules = {
+  "unreached-watchdog": (evidence) => {
+    const { placement } = evidence;
+    // A negative wait is derived from sbd's settings, which the CIB does not have.
+    const wait = secondsOf(evidence, "stonith-watchdog-timeout");
+    if (!isFencingEnabled(placement) || !isFencedByWatchdog(placement) || wait === undefined) return [];
+    const reasons = votingNodeNames(evidence).map((node) => ({ node, reason: explainFor(evidence, node, wait) }));
+    return [...new Set(reasons.flatMap(({ reason }) => reason ?? []))].map((reason): LintProblem => {
+      const nodes = reasons.filter((one) => one.reason === reason).map(({ node }) => node);
+      return {
+        subject: "cluster",
+        text: `If the device of ${nodes.join(", ")} is out of reach, the watchdog may never be used, and the fencing fails: ${reason}.`,
+        advice:
+          `Give each node a fencing level with its device, and a last one with only "watchdog". Set stonith-timeout to ` +
+          `${sufficientTimeout(wait)}s, and remove pcmk_reboot_timeout. If several devices come first, give each a ` +
+          `pcmk_reboot_timeout and a pcmk_off_timeout that add up to that time. See fencing.ts of examples/from-scratch.`,
+      };
+    });
+  },
+} satisfies Record<string, LintRule>;
+
+function secondsOf({ placement }: LintEvidence, property: string): number | undefined {
+  const milliseconds = parseDuration(findProperty(placement.properties, property).value ?? "");
+  return milliseconds === undefined ? undefined : milliseconds / 1000;
+}
+
+function explainFor(evidence: LintEvidence, node: string, wait: number): string | undefined {
+  const { cib, placement, now } = evidence;
+  const devices = enabledFencingDevices(cib, placement, now).filter(
+    (one) => one.id !== watchdogId && mayFence(one, node),
+  );
+  const levels = levelsOf(cib, placement, node).map((level) => level.devices);
+  if (levels.length > 0 && !levels.at(-1)!.includes(watchdogId)) return `the last fencing level is not "watchdog"`;
+  const version = placement.properties["dc-version"] ?? "";
+  return explainUnreachedWatchdog({
+    levels: levels.length > 0 ? levels.map((ids) => devices.filter(({ id }) => ids.includes(id))) : [devices],
+    hasLevels: levels.length > 0,
+    survivors: votingNodeNames(evidence).length - 1,
+    timeout: secondsOf(evidence, "stonith-timeout") ?? 60,
+    wait,
+    allowsForWait: version.localeCompare("2.1.8", "en", { numeric: true }) >= 0,
+  });
 }
