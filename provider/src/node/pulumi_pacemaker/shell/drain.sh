@@ -43,7 +43,7 @@ prepare() {
 }
 
 # Prints a line for each sign that mail could fail here although the active node would deliver it.
-findBounceRisks() {
+findHandicaps() {
   for one in $STORAGE; do printf 'storage %s\n' "$one"; done
   for one in $ROUTES; do echo "route $one"; done
   missingSourceAddresses | sed 's/^/address /'
@@ -71,10 +71,10 @@ refuseAncientMail() {
 startByHand() {
   beginDrain
   prepare "$@"
-  # A requeued message loses the record of its refusals, so the risks are read first.
-  risks=$(findBounceRisks)
+  # A requeued message loses the record of its refusals, so the handicaps come first.
+  handicaps=$(findHandicaps)
   renewIdleMail "$CONFIG" >&2 || :
-  if printf '%s\n' "$risks" | grep .; then
+  if printf '%s\n' "$handicaps" | grep .; then
     refuseAncientMail
     forbidReturns
   fi
