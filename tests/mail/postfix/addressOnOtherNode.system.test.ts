@@ -8,7 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { describe } from "node:test";
 import { readFailoverLogScript } from "../../../provider/src/cli/drill/fault";
-import { inspectionProgram } from "../../../provider/src/inspect/lint/collect/probe";
+import { jobsProgram } from "../../../provider/src/inspect/lint/collect/jobs";
+import { postfixJobs } from "../../../provider/src/mail/lint/evidence";
 import { readPostfixSettings } from "../../../provider/src/mail/service/instance";
 import { ownWords } from "../../../provider/src/pacemaker/model/files";
 import { postfixCheckScript } from "../../../provider/src/mail/configuration/model/check";
@@ -102,8 +103,7 @@ describe("when inet_interfaces names an address that is on another node", () => 
   });
 
   test("lint's inspection script reads the Postfix folder, setup and settings", () => {
-    const asked = { units: [], addresses: [], stoppedAddresses: [], postfix: ["-"] };
-    const { stdout } = run(python, sourceOf(inspectionProgram, { targets: { ...asked, agents: new Map() } }));
+    const { stdout } = run(python, sourceOf(jobsProgram, { jobs: postfixJobs(["-"]) }));
     const answers = JSON.parse(stdout);
     for (const name of ["folder -", "setup -", "settings -"]) assert.equal(answers[name].code, 0, answers[name].stderr);
   });

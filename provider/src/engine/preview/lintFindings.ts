@@ -6,18 +6,19 @@ import { withTimeoutFallback } from "../../common/deferred";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { addressInUseRule, createLintEvidence, parsePromisedOutage } from "../../inspect/lint/evidence";
 import { addressInUseProblem } from "../../inspect/lint/rules/nodes";
-import { runLintRules, lintRules, type Finding } from "../../inspect/lint";
+import { runLintRules, lintRules } from "../../inspect/lint";
+import type { Finding } from "../../common/finding";
 import type { ClusterSession } from "../session/clusterSession";
 import type { ManifestExcerpt } from "../manifest/codec";
 import { PreviewState } from "./previewState";
 
 /** Reads the stack's `pacemaker:ignore` and `pacemaker:longestOutage`, and warns once about each invalid value. */
 export function readLintSettings(
-  { program, reporter }: ClusterSession,
+  { program, reporter, service }: ClusterSession,
   { ignoredFindings = [], longestOutage }: ManifestExcerpt,
 ): void {
   for (const name of ignoredFindings)
-    if (!Object.hasOwn(lintRules, name))
+    if (!Object.hasOwn(lintRules(service.lint), name))
       reporter.warnOnce(
         "pacemaker:ignore",
         `there is no lint rule "${name}". "npx pulumi-pacemaker lint" shows the rule name of each finding.`,
@@ -40,7 +41,7 @@ export async function reportLintFindings(session: ClusterSession, resourceId: st
   const findings = await session.stateOf(PreviewState).lintFindings(() => lintCluster(session));
   for (const [index, finding] of findings.entries())
     // Pulumi diffs a resource again if it depends on a replaced one.
-    if (finding.object === resourceId && session.reporter.isFirst("finding", String(index)))
+    if (finding.subject === resourceId && session.reporter.isFirst("finding", String(index)))
       session.reporter.finding(finding);
 }
 
@@ -59,7 +60,7 @@ export async function reportAddressesInUse(
     () => [],
   );
   for (const ip of taken)
-    session.reporter.finding({ name: addressInUseRule, ...addressInUseProblem(addresses.get(ip)!, ip) });
+    session.reporter.finding({ code: addressInUseRule, ...addressInUseProblem(addresses.get(ip)!, ip) });
 }
 
 /** Observes the cluster. Returns undefined if it does not answer in time. */
@@ -77,6 +78,7 @@ async function lintCluster(session: ClusterSession): Promise<readonly Finding[]>
   if (!observation) return [];
   const longestOutage = session.program.promisedOutageMs();
   return runLintRules(
+    session.service.lint,
     createLintEvidence(observation.cib.text, observation.status, { longestOutage }),
     session.program.ignoredLintRules(),
   );

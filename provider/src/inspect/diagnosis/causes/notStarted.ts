@@ -1,5 +1,4 @@
 /** Combines all kinds of cause into the reasons why a resource is not started or not promoted. */
-import { findProperty } from "../../../pacemaker/model/propertyNames";
 import { resolveMeta, commandToRemoveMeta } from "../../../pacemaker/model/inherited";
 import { isFalse, isTrue, primitivesIn } from "../../../pacemaker/model/placement";
 import {
@@ -36,17 +35,18 @@ import {
   diagnoseStoppingSettings,
   diagnoseUnmanaged,
 } from "./settings";
+import type { Diagnostic } from "../diagnostic";
 import {
-  commandRemedy,
-  inlineRemedy,
-  parenthesizedRemedy,
   subjectIs,
-  uniqueDiagnostics,
+  commandRemedy,
+  parenthesizedRemedy,
+  inlineRemedy,
   withoutRemedy,
-  type Diagnostic,
-} from "../diagnostic";
+  uniqueFindings,
+} from "../../../common/finding";
 import { groupEntries } from "../../../common/groups";
-import { clearHistoryRemedy } from "./clearHistory";
+import { clearHistoryRemedy } from "./failedStop";
+import { isFencingEnabled } from "../../../pacemaker/model/fencing";
 
 /**
  * Diagnoses why Pacemaker does not start the resources. A cause that excludes only some nodes is reported only if no
@@ -57,7 +57,7 @@ export function findReasonsNotStarted(evidence: Evidence, resources: readonly st
   const diagnostics = [...visited].flatMap((id) =>
     findStoppedPart(evidence, id) !== undefined ? diagnoseStopped(evidence, id, visited) : diagnoseFrozen(evidence, id),
   );
-  return uniqueDiagnostics([...diagnoseUnusableNodes(evidence), ...diagnostics]);
+  return uniqueFindings([...diagnoseUnusableNodes(evidence), ...diagnostics]);
 }
 
 /** Diagnoses why Pacemaker does not act on an active resource, apart from maintenance mode and `is-managed=false`. */
@@ -255,10 +255,9 @@ function describeUncleanNode({ placement, simulated }: Evidence, name: string): 
 /** Diagnoses the nodes that cannot run resources, except cleanly offline and standby nodes, which callers report. */
 export function diagnoseUnusableNodes(evidence: Evidence): Diagnostic[] {
   const { placement, simulated } = evidence;
-  const isFencingEnabled = !isFalse(findProperty(placement.properties, "stonith-enabled").value);
   return simulated.nodes.flatMap((node): Diagnostic | [] => {
     const { name } = node;
-    if (node.unclean && isFencingEnabled)
+    if (node.unclean && isFencingEnabled(placement))
       return {
         code: "node-unclean",
         subject: name,

@@ -20,8 +20,8 @@ from pulumi_pacemaker.decision.verdicts import Verdict
 
 # A verdict that the CIB does not show after this time has been changed by somebody else.
 WRITE_SECONDS = 2
-# The pause between two looks at the cluster while this node's network fails, or while it may be needed.
-LOOK_SECONDS = 1
+# How soon the decision is repeated while this node's network fails, or while a banned node may be needed.
+RECHECK_SECONDS = 1
 
 
 class Memory(NamedTuple):
@@ -44,20 +44,20 @@ class Decision(NamedTuple):
     is_waiting: bool = False
     # When to decide again even if no sensor has news.
     wake_at: Optional[float] = None
-    # The same for the next announcement, for which a recent status is enough.
+    # When the next announcement of the address is due.
     announce_at: Optional[float] = None
 
 
 def decide(facts: Facts, memory: Memory, now: float) -> Decision:
     if now > facts.read_at + facts.settings.fresh_seconds() or not facts.has_quorum:
-        return Decision(memory, [], wake_at=now + LOOK_SECONDS)
+        return Decision(memory, [], wake_at=now + RECHECK_SECONDS)
     is_shown = facts.own.verdict is memory.verdict
     is_in_flight = not is_shown and is_before(now, memory.written_by)
     is_pass = facts.attempt is not None and facts.attempt.fault is None
     if not is_in_flight:
         is_asked = not is_shown and memory.verdict is Verdict.PASSED
         memory = accept_verdict(memory, facts, now)
-        # A pass that has begun before another node has asked for one is no answer.
+        # Another node has deleted this node's pass to request a new test. An attempt from before that does not count.
         if is_asked and is_pass:
             return Decision(memory, [], needs_attempt=True)
     situation = situation_of(facts)
@@ -68,7 +68,7 @@ def decide(facts: Facts, memory: Memory, now: float) -> Decision:
     if is_pass:
         memory = memory._replace(restarts=Tries(), cleanups=Tries())
     if is_in_flight:
-        return Decision(memory, [], evidence.misses > 0, memory.verdict is Verdict.FAILING, now + LOOK_SECONDS / 4)
+        return Decision(memory, [], evidence.misses > 0, memory.verdict is Verdict.FAILING, now + RECHECK_SECONDS / 4)
     return with_remedies(judge(situation, memory, now), situation, proven, now)
 
 
@@ -105,7 +105,7 @@ def judge(situation: Situation, memory: Memory, now: float) -> Decision:
     worst = max(standings)
     open_fault = evidence.fault if verdict is Verdict.FAILING else None
     if open_fault:
-        # The other nodes act on the grade, so it shows a fault of Postfix only together with the outcome.
+        # The other nodes act on the grade, so it includes the fault of Postfix only once the verdict is final.
         reason, grade = f"fails: {open_fault.reason}", combined(network.grade, evidence.inferred.grade)
     elif worst.reason or (is_banned and hold):
         reason = f"{'fails' if fails(grade) else 'doubted'}: {worst.reason or hold}"
@@ -119,7 +119,7 @@ def judge(situation: Situation, memory: Memory, now: float) -> Decision:
         delays=bans.with_hold(delays, situation, is_banned, now),
     )
     is_watchful = fails(network.grade) or has_link_fault(facts.report) or (is_banned and not fails(grade))
-    moments = [now + LOOK_SECONDS if is_watchful else None, delays.settled_at, delays.patient_until]
+    moments = [now + RECHECK_SECONDS if is_watchful else None, delays.settled_at, delays.patient_until]
     # A banned node is in no hurry, unless a hung service waits for its restart.
     is_urgent = not is_banned or bool(facts.attempt and facts.attempt.fault and facts.attempt.fault.hung)
     needs_attempt = is_urgent and (evidence.misses > 0 or is_confirming)
@@ -141,7 +141,10 @@ def verdict_of(facts: Facts, evidence: Evidence, is_inquiring: bool) -> Verdict:
 
 
 def publish(facts: Facts, verdict: Verdict, standing: Standing, is_lasting: bool) -> List[Action]:
-    """Each write makes the scheduler run, so only changes are written. A grade is there for as long as its verdict."""
+    """Each write makes the scheduler run, so only changes are written.
+
+    The grade is written before its verdict and deleted after it, so no node reads the verdict without it.
+    """
     own, reason = facts.own, standing.reason
     grade = None if standing.grade == implied_by(verdict) else standing.grade
     is_new = verdict is not own.verdict
@@ -187,7 +190,7 @@ def with_remedies(decision: Decision, situation: Situation, proven: Optional[Fau
     return decision._replace(
         memory=memory._replace(evidence=evidence, repairs=repairs, restarts=tried, cleanups=cleanups),
         actions=[*actions, *hung, *retried, *repaired],
-        wake_at=earliest(now, [decision.wake_at, now + LOOK_SECONDS if is_unsettled else None]),
+        wake_at=earliest(now, [decision.wake_at, now + RECHECK_SECONDS if is_unsettled else None]),
         announce_at=earliest(now, [repairs.announce_at]),
     )
 

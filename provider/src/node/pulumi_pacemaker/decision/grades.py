@@ -1,6 +1,6 @@
 """A node is sound, doubted, or fails. Its grade also orders the nodes of one kind: the smaller grade is the better one.
 
-The numbers are published in the CIB, where pacemaker/model/healthCheck.ts and resources/agents/launcher.sh read them too. A grade
+The numbers are published in the CIB, where model/healthCheck.ts and agents/launcher.sh read them too. A grade
 that is read from there can be any number, so the functions take an int. Grades are only compared, never calculated.
 """
 
@@ -60,7 +60,7 @@ def combined(*grades: int) -> int:
 
 
 def implied_by(verdict: Verdict) -> Grade:
-    """The grade of a node that publishes none. This keeps a failover to one write, and fits release 0.4.0 too."""
+    """The grade of a node that publishes none. This keeps a failover to one write."""
     if verdict in (Verdict.BANNED, Verdict.FAILED):
         return Grade.GREETING
     return Grade.DOUBTED if verdict is Verdict.SUSPECTED else Grade.SOUND

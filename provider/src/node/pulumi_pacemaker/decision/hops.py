@@ -1,4 +1,4 @@
-"""Compares what the fixed next hops answer the nodes. A refusal counts against a node only if it is that node's own.
+"""Compares the answers that the nodes get from the fixed next hops. Only a refusal of one node counts against it.
 
 The nodes try at different times, so an outage of a next hop first looks like the refusal of one node. The proof is
 therefore a sequence: this node is refused, then another node is served, and then this node is refused again.
@@ -23,7 +23,7 @@ class Answer(NamedTuple):
     admission: int
     # Whether it is a fault even if all nodes get this answer.
     is_certain: bool = False
-    # The nodes that had called for this trial when it began.
+    # The nodes that had requested this trial when it began.
     after: Tuple[str, ...] = ()
 
 
@@ -31,25 +31,28 @@ class Answer(NamedTuple):
 Answers = Dict[str, Answer]
 
 
-def callers(node: str, route: str, admission: int, others: Dict[str, Answers]) -> Tuple[str, ...]:
-    """The nodes that call for a trial of this one: those that are worse off, and better ones that have answered it."""
+def requesters(node: str, route: str, admission: int, others: Dict[str, Answers]) -> Tuple[str, ...]:
+    """The nodes whose answers request a trial on this node.
+
+    Those are the nodes with a worse answer, and those with a better one that have tried at this node's request.
+    """
     answers = [(name, one[route]) for name, one in sorted(others.items()) if route in one]
     return tuple(
         name for name, one in answers if one.admission < admission or (one.admission > admission and node in one.after)
     )
 
 
-def is_called(node: str, own: Answers, others: Dict[str, Answers]) -> bool:
-    return any(set(callers(node, route, one.admission, others)) - set(one.after) for route, one in own.items())
+def is_trial_requested(node: str, own: Answers, others: Dict[str, Answers]) -> bool:
+    return any(set(requesters(node, route, one.admission, others)) - set(one.after) for route, one in own.items())
 
 
-def witnesses(node: str, own: Answers, others: Dict[str, Answers]) -> List[str]:
+def nodes_served_instead(node: str, own: Answers, others: Dict[str, Answers]) -> List[str]:
     """The nodes that a next hop has served between two refusals of this one, and still serves."""
     return sorted(
         {
             name
             for route, one in own.items()
-            for name in callers(node, route, one.admission, others)
+            for name in requesters(node, route, one.admission, others)
             if name in one.after and others[name][route].admission > one.admission
         }
     )

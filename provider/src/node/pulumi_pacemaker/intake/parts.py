@@ -1,16 +1,18 @@
-"""Tests the queue, the servers and the tables that a message needs, all at the same time and each within a limit."""
+"""Tests the parts that Postfix needs to accept a message: the queue, tables, certificates and other servers.
+
+All are tested at the same time, each in a child process with a time limit.
+"""
 
 import re
 import time
 from functools import partial
-from typing import Callable, Dict, List, NamedTuple, Optional, Tuple, Union
+from typing import Callable, Dict, List, NamedTuple, Optional
 
-from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, Step
+from pulumi_pacemaker.base.bounded import HUNG, UNTESTED, ChildCall
 from pulumi_pacemaker.base.findings import quotable
 from pulumi_pacemaker.base.limits import scaled
-from pulumi_pacemaker.base.owners import listeners_at, listeners_of_path, sockets_on, unit_of
+from pulumi_pacemaker.base.owners import listeners_at, listeners_of_path, serving_unit_among, sockets_on
 from pulumi_pacemaker.intake.keys import test_keys
-from pulumi_pacemaker.intake.load import BUSY, KINDS_WITH_WORKERS, ping_under_load
 from pulumi_pacemaker.intake.lookups import (
     DEGRADED,
     hosts_of,
@@ -19,11 +21,11 @@ from pulumi_pacemaker.intake.lookups import (
     test_file_table,
     test_resolver,
 )
-from pulumi_pacemaker.intake.pings import UNGREETED, path_on_node, ping
+from pulumi_pacemaker.intake.pings import BUSY, KINDS_WITH_WORKERS, UNGREETED, path_on_node, ping, ping_under_load
 from pulumi_pacemaker.intake.storage import test_queue
 from pulumi_pacemaker.postfix.needs import addresses_of
 from pulumi_pacemaker.postfix.reach import Origin, is_this_node
-from pulumi_pacemaker.postfix.servers import Server, parse_socket, sockets_of
+from pulumi_pacemaker.postfix.servers import Address, Server, parse_socket, sockets_of
 
 NAMES = {"sasl": "SASL server", "policy": "policy server", "filter": "proxy filter", "database": "table"}
 PARTS_WITH_WORKERS = [NAMES.get(one, one) for one in KINDS_WITH_WORKERS]
@@ -51,7 +53,7 @@ PREDICATES = {
 
 
 class Defect(NamedTuple):
-    """`IntakeDefect` in mail/intake/model/intake.ts describes the fields."""
+    """`ReportedIntakeDefect` in mail/intake/model/intake.ts describes the fields."""
 
     part: str
     name: str
@@ -80,7 +82,9 @@ def queue_part(settings: Dict[str, str]) -> Part:
 
 def table_part(table: str, origin: Origin, lists_recipients: bool) -> Part:
     def test(seconds: float) -> Optional[str]:
-        problem: Optional[str] = Step(partial(test_file_table, table, origin, lists_recipients), 0.9 * seconds).result()
+        problem: Optional[str] = ChildCall(
+            partial(test_file_table, table, origin, lists_recipients), 0.9 * seconds
+        ).result()
         # A large table takes long to load on a busy node.
         return None if problem == HUNG else problem
 
@@ -112,7 +116,7 @@ def server_part(server: Server, origin: Origin) -> Part:
 
 
 def is_on_this_node(server: Server, origin: Origin) -> bool:
-    def place_of(host: str) -> Union[str, Tuple[str, int]]:
+    def place_of(host: str) -> Address:
         """A database's host may be a URI, and may lack the port."""
         name = re.sub(r"^\w+://([^/]*@)?([^/?]*).*", r"\2", host) or "localhost"
         return parse_socket(name if re.search(r"/|:\d+$", name) else name + ":0")
@@ -129,12 +133,14 @@ def serving_unit(server: Server, origin: Origin) -> Optional[str]:
             processes += listeners_of_path(path_on_node(address, server, origin))
         elif is_this_node(address[0], origin):
             processes += listeners_at(sockets_on(address[1]), addresses_of(address[0]))
-    # systemd itself holds the socket of a service that it starts on demand.
-    return next(filter(None, (unit_of(one) for one in processes if one.pid != 1)), None)
+    return serving_unit_among(processes)
 
 
 def time_left(seconds: float, began: float) -> float:
-    """A wait that starts a little after its test has begun still ends on time, so that the cluster acts no later."""
+    """The rest of a time limit that counts from `began`, but at least three quarters of it.
+
+    A wait that starts a little late thus ends on time, and does not delay a failover.
+    """
     return max(began + seconds - time.monotonic(), 0.75 * seconds)
 
 
@@ -146,7 +152,7 @@ class Inspection:
         self.seconds = seconds
         self.began = began
         self.deadline = began + seconds
-        self.steps: Optional[List[Step]] = None
+        self.calls: Optional[List[ChildCall]] = None
         self.found: Optional[Dict[Defect, Part]] = None
 
     def only(self, kind: str) -> "Inspection":
@@ -159,18 +165,20 @@ class Inspection:
         return Inspection(parts, self.seconds, time.monotonic())
 
     def start(self) -> None:
-        if self.steps is None:
+        if self.calls is None:
             limit = time_left(self.seconds, self.began)
             self.deadline = time.monotonic() + limit
-            self.steps = [
-                Step(partial(part.test, limit), limit + (LISTING_SECONDS if part.kind in PARTS_WITH_WORKERS else 0))
+            self.calls = [
+                ChildCall(
+                    partial(part.test, limit), limit + (LISTING_SECONDS if part.kind in PARTS_WITH_WORKERS else 0)
+                )
                 for part in self.parts
             ]
 
     def results(self) -> Dict[Defect, Part]:
         self.start()
         if self.found is None:
-            problems = zip(self.parts, [step.result() for step in self.steps or []])
+            problems = zip(self.parts, [call.result() for call in self.calls or []])
             self.found = {self.defect_of(part, problem): part for part, problem in problems if problem}
         return self.found
 
@@ -194,7 +202,7 @@ class Inspection:
         return [
             defect
             for defect, part in self.results().items()
-            if defect.problem not in ("down", UNTESTED) or Step(part.is_local, self.seconds).result() is not True
+            if defect.problem not in ("down", UNTESTED) or ChildCall(part.is_local, self.seconds).result() is not True
         ]
 
     def explains_delay(self) -> bool:
@@ -203,7 +211,7 @@ class Inspection:
         return bool(optional or self.busy())
 
     def defect_of(self, part: Part, problem: str) -> Defect:
-        found = Step(part.find_unit, self.seconds).result() if part.find_unit and problem != UNTESTED else None
+        found = ChildCall(part.find_unit, self.seconds).result() if part.find_unit and problem != UNTESTED else None
         unit = None if found in (HUNG, UNTESTED) else found
         subject = f"the {part.kind} {unit} ({part.name})" if unit else f"the {part.kind} {part.name}"
         text = f"{subject} {PREDICATES[problem].format(seconds=self.seconds)}"

@@ -5,7 +5,7 @@ import os
 import time
 from typing import Dict, List
 
-from pulumi_pacemaker.base.owners import output_of
+from pulumi_pacemaker.base.tools import output_of
 from pulumi_pacemaker.nexthop.pacing import Result, can_try, try_next_hops
 
 
