@@ -11,7 +11,7 @@ import type { Suite } from "../lab/plan";
 import { parseAgentMetadata } from "../provider/src/pacemaker/model/metadata";
 import { child, children, parseXml } from "../provider/src/pacemaker/model/xml";
 
-const path = join(__dirname, "../provider/src/resources/primitive/agentOptions.ts");
+const path = join(__dirname, "../provider/generated/agentOptions.d.ts");
 const suites = ["bookworm", "trixie"] as const satisfies readonly Suite[];
 
 /** What one version of an agent says of a parameter. */
@@ -146,7 +146,7 @@ async function main(): Promise<void> {
 ${found.flatMap(({ versions }, index) => versions.map((one) => ` * - ${debian[index]}: ${one}`)).join("\n")}
  */
 import type * as pulumi from "@pulumi/pulumi";
-import type { AttributeValue } from "./args";
+import type { AttributeValue } from "../engine/sdk/args";
 
 type Value = pulumi.Input<AttributeValue>;
 

@@ -1,4 +1,4 @@
-// Builds dist/ from provider/src, and records from which sources: npm run build
+// Builds dist/ from provider/, and records from which sources: npm run build
 // With --if-changed it keeps a dist/ that is up to date. npm runs "prepare" twice when it installs from a git URL.
 import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
@@ -21,8 +21,9 @@ function removeStaleOutput() {
   }
 }
 
-/** Copies the scripts that run on the nodes. */
+/** Copies the generated data, whose types `rootDirs` in tsconfig.json finds, and the scripts that run on the nodes. */
 function copyAssets() {
+  cpSync(join(repo, "provider/generated"), join(dist, "generated"), { recursive: true });
   cpSync(sources, dist, {
     recursive: true,
     filter: (path) => !path.endsWith(".ts") && basename(path) !== "__pycache__",

@@ -5,7 +5,7 @@ import { ensureBase } from "../lab/base";
 import { capture } from "../lab/command";
 import { isInternalParameter } from "../provider/src/mail/comparison/model/versionDefaults";
 
-const folder = join(__dirname, "../provider/src/cli/adopt/postfix/nodeDefaults");
+const folder = join(__dirname, "../provider/generated/postfixDefaults");
 
 /** The lab's base stays as it is. Without a configuration, postconf adds no parameters for the services of master.cf. */
 const script = `mount --bind "$1" "$1" && mount -o remount,bind,ro "$1" && mount -t tmpfs tmpfs "$1/etc/postfix" &&

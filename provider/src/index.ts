@@ -55,7 +55,7 @@ export { type ResourceRole, type ResourceSetArgs } from "./engine/sdk/constraint
 export { type AfterArgs, type NodeScoreArgs, type PlacementArgs, type WithArgs } from "./engine/sdk/placementArgs";
 export { FloatingIp, type FloatingIpArgs } from "./resources/floatingIp/floatingIp";
 export { NodeAttributes, type NodeAttributesArgs } from "./resources/settings/nodeAttributes";
-export type { AgentOptions } from "./resources/primitive/agentOptions";
+export type { AgentOptions } from "./generated/agentOptions";
 export { Primitive, type AgentName, type OptionsOf, type PrimitiveArgs } from "./resources/primitive/primitive";
 export { ReplicatedDisk, type ReplicatedDiskArgs } from "./machines/replicatedDisk/replicatedDisk";
 export { ResourceGroup, type ResourceGroupArgs } from "./resources/group/resourceGroup";

@@ -14,5 +14,6 @@ export function publicProgram(): ts.Program {
     module: ts.ModuleKind.Node16,
     moduleResolution: ts.ModuleResolutionKind.Node16,
     types: ["node"],
+    rootDirs: [join(REPO, "provider/src"), join(REPO, "provider")],
   });
 }

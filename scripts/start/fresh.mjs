@@ -39,7 +39,7 @@ function sourceFiles(path) {
 
 function sourcesHash(repo) {
   const hash = createHash("sha256");
-  const roots = ["tsconfig.json", "package-lock.json", "provider/tsconfig.json", "provider/src", "scripts/build.mjs"];
+  const roots = ["tsconfig.json", "package-lock.json", "provider", "scripts/build.mjs"];
   for (const file of roots.flatMap((root) => sourceFiles(join(repo, root)))) {
     hash.update(`${file.slice(repo.length)}\0`).update(readFileSync(file));
   }

@@ -36,6 +36,7 @@ function inputsOf(): Map<string, string[]> {
     skipLibCheck: true,
     module: ts.ModuleKind.Node16,
     moduleResolution: ts.ModuleResolutionKind.Node16,
+    rootDirs: [join(root, "provider/src"), join(root, "provider")],
   });
   const checker = program.getTypeChecker();
   const file = program.getSourceFile(index)!;

@@ -68,8 +68,11 @@ test("the package has the code, the manual and the examples, and nothing else", 
     .filter((path) => path.startsWith("provider/src/"))
     .map((path) => path.replace("provider/src/", "dist/"))
     .flatMap((path) => (path.endsWith(".ts") ? [path.replace(/ts$/, "js"), path.replace(/ts$/, "d.ts")] : [path]));
+  const generated = tree
+    .filter((path) => path.startsWith("provider/generated/"))
+    .map((path) => path.replace("provider/", "dist/"));
   const copied = tree.filter((path) => wanted.some((one) => one.test(path)));
-  assert.deepEqual(packed.toSorted(), [...compiled, ...copied].sort());
+  assert.deepEqual(packed.toSorted(), [...compiled, ...generated, ...copied].sort());
 });
 
 test("no package.json depends on pulumi-pacemaker, for which npm would ask the registry", async () => {

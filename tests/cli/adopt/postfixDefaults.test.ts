@@ -7,7 +7,7 @@ import { adoptFake, type ServerSpec } from "./postfixServer";
 
 const read = (path: string): string => readFileSync(join(__dirname, path), "utf8");
 const recorded = (name: string): string =>
-  `${read(`../../../provider/src/cli/adopt/postfix/nodeDefaults/${name}.cf`)}\nconfig_directory = /etc/postfix`;
+  `${read(`../../../provider/generated/postfixDefaults/${name}.cf`)}\nconfig_directory = /etc/postfix`;
 const [postfix210, postfix37, postfix310] = [
   read("fixtures/postfix-2.10.1.cf"),
   recorded("bookworm"),

@@ -9,7 +9,7 @@ import { test } from "node:test";
 import { newInstallation, type Installation } from "../../../harness/postfix/installation";
 import { Random } from "../../../harness/random";
 import { labObstacles, obstaclesMessage } from "../../../lab";
-import { readNodeReleases } from "../../../provider/src/cli/adopt/postfix/nodeReleases";
+import { readNodeReleases } from "../../../provider/src/cli/adopt/generatedData";
 import { serverOverSsh } from "../../../provider/src/cli/adopt/postfix/server";
 import { expandParameter } from "../../../provider/src/mail/configuration/model/expansion";
 import { editMainCf, parseMainCf, type MainChanges } from "../../../provider/src/mail/configuration/model/mainCf";

@@ -41,8 +41,8 @@ test("the search finds a path, a package and a command in code, and nothing in a
 });
 
 test("no source file has a path, a package or a command of one distribution", () => {
-  const files = readdirSync(sources, { recursive: true, encoding: "utf8" }).filter(
-    (path) => /\.(ts|py|sh)$/.test(path) && path !== "resources/primitive/agentOptions.ts",
+  const files = readdirSync(sources, { recursive: true, encoding: "utf8" }).filter((path) =>
+    /\.(ts|py|sh)$/.test(path),
   );
   assert.ok(drivers.every((path) => files.includes(path)));
   assert.deepEqual(

@@ -2,15 +2,8 @@
  * Makes the options of an adopted Primitive compile. The SDK has option types for well-known agents, and TypeScript
  * rejects an option that these types do not list.
  */
-import { existsSync } from "node:fs";
-import { join } from "node:path";
-import { readNodeScript } from "../../common/nodeScripts";
 import type { Inputs } from "./declaration";
-
-const sdkFolder = join(__dirname, "../../resources/primitive");
-
-/** The file with the option types: a declaration file in the installed package, or the source in the repository. */
-const typesFile = existsSync(join(sdkFolder, "agentOptions.d.ts")) ? "agentOptions.d.ts" : "agentOptions.ts";
+import { readAgentOptionTypes } from "./generatedData";
 
 /** Options that every agent accepts. */
 const commonOptions = ["trace_ra", "trace_file"];
@@ -27,7 +20,7 @@ interface CompilableOptions {
  * instead.
  */
 export function makeOptionsCompile(agent: string, options: Inputs): CompilableOptions {
-  const source = readNodeScript(sdkFolder, typesFile);
+  const source = readAgentOptionTypes();
   const start = source.indexOf(`"${agent}": {`);
   if (start < 0) return { options, isAnyAgent: false };
   const agentType = source.slice(start, source.indexOf("};", start));

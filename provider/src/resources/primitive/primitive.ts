@@ -1,5 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { AgentOptions } from "./agentOptions";
+import type { AgentOptions } from "../../generated/agentOptions";
 import type { AttributeValue, ResourceArgs } from "../../engine/sdk/args";
 import type { GateArgs } from "../../engine/sdk/disruption";
 import { createPlacementConstraints, validatePlacementArgs, withoutPlacement } from "../constraints/placement";

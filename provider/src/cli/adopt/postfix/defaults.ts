@@ -8,7 +8,7 @@ import {
   isCipherParameter,
   securityDefaults,
 } from "../../../mail/comparison/model/versionDefaults";
-import { readNodeReleases, type NodeRelease } from "./nodeReleases";
+import { readNodeReleases, type NodeRelease } from "../generatedData";
 import { note, type Note } from "./note";
 import { namesIn } from "./scopes";
 import type { Configuration } from "./server";

@@ -5,7 +5,7 @@ import { parseServiceOverrides } from "../../../mail/configuration/model/masterC
 import { haveSameWords } from "../../../mail/comparison/model/versionDefaults";
 import { defaultsOnNode, listSituations } from "./defaults";
 import { rewritePaths, type Moves } from "./moves";
-import { readNodeReleases } from "./nodeReleases";
+import { readNodeReleases } from "../generatedData";
 import { note, type Note } from "./note";
 import { wordsOf } from "./scopes";
 import type { ServerSettings } from "./server";

@@ -7,7 +7,7 @@
  * - Debian 13: resource-agents 1:4.16.0-3+deb13u2
  */
 import type * as pulumi from "@pulumi/pulumi";
-import type { AttributeValue } from "../../engine/sdk/args";
+import type { AttributeValue } from "../engine/sdk/args";
 
 type Value = pulumi.Input<AttributeValue>;
 
