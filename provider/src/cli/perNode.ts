@@ -1,6 +1,6 @@
 /** Finds the differences between the nodes' Postfix that the stack declares: `perNode` values, and `verifySync: false`. */
 import { postfixConfigFolder, postfixInstanceOfUnit, defaultPostfixInstance } from "../mail/model/instance";
-import type { MainChanges } from "../mail/configuration/model/mainCf";
+import type { MainChanges } from "../mail/configuration/model/syntax";
 import type { DeclaredDifferences, PerNodeValues } from "../mail/comparison/model/sync";
 import { mainParametersForNode, type MainValue } from "../mail/configuration/model/desiredFiles";
 import type { StackResource } from "./status/drift";

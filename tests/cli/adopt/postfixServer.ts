@@ -12,8 +12,7 @@ import type {
   ServerSettings,
   TableAudit,
 } from "../../../provider/src/cli/adopt/postfix/server";
-import { parseMainCf } from "../../../provider/src/mail/configuration/model/mainCf";
-import { parseMasterCf } from "../../../provider/src/mail/configuration/model/masterCf";
+import { parseMainCf, parseMasterCf } from "../../../provider/src/mail/configuration/model/syntax";
 import { postfixSchema } from "../../../provider/src/mail/configuration/schema";
 
 type FileSpec = string | Buffer | (Partial<Omit<ReadFile, "content">> & { text: string }) | ServerFile;

@@ -12,8 +12,12 @@ import { labObstacles, obstaclesMessage } from "../../../lab";
 import { readNodeReleases } from "../../../provider/src/cli/adopt/generatedData";
 import { serverOverSsh } from "../../../provider/src/cli/adopt/postfix/server";
 import { expandParameter } from "../../../provider/src/mail/configuration/model/expansion";
-import { editMainCf, parseMainCf, type MainChanges } from "../../../provider/src/mail/configuration/model/mainCf";
-import { editMasterCf } from "../../../provider/src/mail/configuration/model/masterCf";
+import {
+  editMainCf,
+  parseMainCf,
+  editMasterCf,
+  type MainChanges,
+} from "../../../provider/src/mail/configuration/model/syntax";
 import { isInternalParameter } from "../../../provider/src/mail/comparison/model/versionDefaults";
 import { adoptFake, adoptServer } from "../../cli/adopt/postfixServer";
 import {

@@ -7,8 +7,12 @@ import { after, before, describe, test } from "node:test";
 import { execOnNode, labDown, labReset, type Lab } from "../../../lab";
 import type { FilesNode } from "../../../provider/src/engine/files/inspect";
 import type { TrialFinding } from "../../../provider/src/engine/files/trial";
-import { editMainCf, type MainChanges } from "../../../provider/src/mail/configuration/model/mainCf";
-import { editMasterCf, type MasterChanges } from "../../../provider/src/mail/configuration/model/masterCf";
+import {
+  editMainCf,
+  editMasterCf,
+  type MainChanges,
+  type MasterChanges,
+} from "../../../provider/src/mail/configuration/model/syntax";
 import { postfixTrial } from "../../../provider/src/mail/configuration/trial";
 import type { ServerExpectation } from "../../../provider/src/mail/configuration/model/expectation";
 import { postfixConfiguration } from "../../support/provider";

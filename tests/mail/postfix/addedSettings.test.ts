@@ -5,7 +5,7 @@ import {
   type DeclaredPostfix,
   type PostfixNode,
 } from "../../../provider/src/mail/configuration/model/desiredFiles";
-import { parseMainCf } from "../../../provider/src/mail/configuration/model/mainCf";
+import { parseMainCf } from "../../../provider/src/mail/configuration/model/syntax";
 
 const folder = "/etc/postfix";
 const services = "smtp unix - - y - - smtp\ntlsmgr unix - - y 1000? 1 tlsmgr\n";

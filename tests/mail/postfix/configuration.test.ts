@@ -1,8 +1,12 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { editMainCf, parseMainCf } from "../../../provider/src/mail/configuration/model/mainCf";
-import { editMasterCf, parseMasterCf } from "../../../provider/src/mail/configuration/model/masterCf";
+import {
+  editMainCf,
+  parseMainCf,
+  editMasterCf,
+  parseMasterCf,
+} from "../../../provider/src/mail/configuration/model/syntax";
 import { planTableBuild, findTableTypes } from "../../../provider/src/mail/configuration/model/maps";
 import { mainParametersForNode, planPostfixFiles } from "../../../provider/src/mail/configuration/model/desiredFiles";
 

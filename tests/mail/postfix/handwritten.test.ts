@@ -7,8 +7,12 @@ import {
   parseEffectiveSettings,
   findIneffectiveParameters,
 } from "../../../provider/src/mail/configuration/model/effective";
-import { editMainCf, parseMainCf } from "../../../provider/src/mail/configuration/model/mainCf";
-import { editMasterCf, parseMasterCf } from "../../../provider/src/mail/configuration/model/masterCf";
+import {
+  editMainCf,
+  parseMainCf,
+  editMasterCf,
+  parseMasterCf,
+} from "../../../provider/src/mail/configuration/model/syntax";
 import { changedInputs } from "../../../provider/src/engine/lifecycle/changedInputs";
 import { postfixSchema } from "../../../provider/src/mail/configuration/schema";
 import { resourceTypes } from "../../../provider/src/registry";

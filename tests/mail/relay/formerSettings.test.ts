@@ -5,8 +5,7 @@ import {
   editMasterCfUndoably,
   findDroppedFiles,
 } from "../../../provider/src/mail/configuration/model/formerSettings";
-import { parseMainCf } from "../../../provider/src/mail/configuration/model/mainCf";
-import { parseMasterCf } from "../../../provider/src/mail/configuration/model/masterCf";
+import { parseMainCf, parseMasterCf } from "../../../provider/src/mail/configuration/model/syntax";
 
 const edit = (text: string, changes: Record<string, string | null>, files = {}) =>
   editMainCfUndoably(text, changes, [], files);

@@ -1,7 +1,7 @@
 /** Reads the files in provider/generated, which record what Debian 12 and 13 install. */
 import { join } from "node:path";
 import { readNodeScript } from "../../common/nodeScripts";
-import { parseMainCf } from "../../mail/configuration/model/mainCf";
+import { parseMainCf } from "../../mail/configuration/model/syntax";
 
 /** The folder is next to provider/src, and the build copies it into dist/. */
 const folder = join(__dirname, __filename.endsWith(".ts") ? "../../../generated" : "../../generated");

@@ -10,7 +10,7 @@ import { afterPostfixRule, findFollowedPostfixes, findLateServers } from "../lin
 import type { GroupMember } from "../lint/owners";
 import { mainParametersForNode, type DeclaredPostfix } from "../configuration/model/desiredFiles";
 import { postfixConfigFolder } from "../model/instance";
-import { joinServiceFields } from "../configuration/model/masterCf";
+import { joinServiceFields } from "../configuration/model/syntax";
 import type { CheckedResource } from "../../engine/lifecycle/checkedResources";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { Deployment } from "../../engine/lifecycle/deployment";

@@ -1,6 +1,6 @@
 /** Warns of the SMTP ports that `gracePeriod` does not cover. */
 import type { CheckedResource } from "../../engine/lifecycle/checkedResources";
-import type { MasterChanges } from "../configuration/model/masterCf";
+import type { MasterChanges } from "../configuration/model/syntax";
 import { warnOfUnpausedPorts } from "../queues/moveWarnings";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { findDeclaredTasks } from "./declaredTasks";

@@ -6,7 +6,7 @@ import { digestOf, type DesiredFile } from "../../pacemaker/model/files";
 import { planFiles } from "../../pacemaker/plan/files";
 import { postfixFilePaths } from "./model/desiredFiles";
 import { withRecordsOf } from "./model/formerSettings";
-import { editMainCf, parseMainCf } from "./model/mainCf";
+import { editMainCf, parseMainCf } from "./model/syntax";
 import { withoutTemporarySettings } from "./model/temporarySettings";
 import type { DeclaredFiles } from "../../resources/files/rolloutPlan";
 

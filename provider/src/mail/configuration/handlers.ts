@@ -23,7 +23,7 @@ import { findOnlyTable, isReadByNewSessions } from "./model/onlyTable";
 import { normalizePem } from "./model/declaredText";
 import { effectiveSettingsCommand, assertEffectiveSettings, parseEffectiveSettings } from "./model/effective";
 import { parseInterfaceAddresses, addressChangeAdvice } from "../model/listening";
-import { parseMainCf, restartRequiredParameters } from "./model/mainCf";
+import { parseMainCf, restartRequiredParameters } from "./model/syntax";
 import {
   findConfigFolderCommand,
   findPostfixServiceCommand,

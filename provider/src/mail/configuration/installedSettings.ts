@@ -4,8 +4,7 @@ import { debian } from "../../common/distributions";
 import { revisionFolder } from "../../pacemaker/model/files";
 import { planAdditions, type Additions } from "./model/addedSettings";
 import { defaultPostfixInstance, postfixConfigFolder } from "../model/instance";
-import { parseMainCf } from "./model/mainCf";
-import { parseMasterCf } from "./model/masterCf";
+import { parseMainCf, parseMasterCf } from "./model/syntax";
 import { reloadCommand } from "./model/reload";
 import { isOwnCluster, type Survey } from "../../machines/formation/survey";
 

@@ -13,7 +13,7 @@ import {
   type DeclaredPostfix,
 } from "./model/desiredFiles";
 import { defaultPostfixInstance, postfixConfigFolder, postfixInstanceOfUnit } from "../model/instance";
-import { joinServiceFields } from "./model/masterCf";
+import { joinServiceFields } from "./model/syntax";
 import type { PerNodeValues, PlannedSettings, PostfixSetup } from "../comparison/model/sync";
 import { comparedNodes, readPostfixSetups, type NodeSetups } from "../comparison/configDifferences";
 import type { ClusterSession } from "../../engine/session/clusterSession";

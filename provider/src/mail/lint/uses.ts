@@ -1,8 +1,8 @@
 /** Builds the program that finds the milters, filters, SASL servers and policy servers of a Postfix configuration. */
-import { parseServiceOverrides } from "../configuration/model/masterCf";
+import { parseServiceOverrides } from "../configuration/model/syntax";
 import type { ServerRole } from "../model/serverUnits";
 import type { PostfixSetup } from "../comparison/model/sync";
-import { expandKnownReferences } from "../configuration/model/references";
+import { expandKnownReferences } from "../configuration/model/expansion";
 import { programOf } from "../../node/program";
 
 /** A TCP address, or the possible paths of a socket: an absolute path depends on whether the client runs in a chroot. */

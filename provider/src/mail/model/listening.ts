@@ -2,8 +2,8 @@
 import { isIP, isIPv6 } from "node:net";
 import { PacemakerError, refusedChange } from "../../common/errors";
 import { sameAddress } from "../../pacemaker/model/network";
-import { joinServiceFields, parseServiceOverrides } from "../configuration/model/masterCf";
-import { expandReferences } from "../configuration/model/references";
+import { joinServiceFields, parseServiceOverrides } from "../configuration/model/syntax";
+import { expandReferences } from "../configuration/model/expansion";
 
 /**
  * The meta attributes of a Postfix in hot standby. After one failure the address leaves the node at once, and Pacemaker

@@ -1,6 +1,6 @@
 /** Finds the ports on which a master.cf serves SMTP clients. */
 import { sameAddress } from "../../pacemaker/model/network";
-import { parseMasterCf } from "../configuration/model/masterCf";
+import { parseMasterCf } from "../configuration/model/syntax";
 
 const portsByName: Readonly<Record<string, number>> = {
   smtp: 25,

@@ -5,7 +5,7 @@ import type { TransitionDiff } from "../../pacemaker/model/simulatedActions";
 import type { ClusterStatus } from "../../pacemaker/model/status";
 import { smtpBannerOf, greetingParameters, findListeningProblems } from "../model/listening";
 import { postfixInstanceOfUnit } from "../model/instance";
-import { editMasterCf, type MasterChanges } from "../configuration/model/masterCf";
+import { editMasterCf, type MasterChanges } from "../configuration/model/syntax";
 import { findSmtpPorts } from "../model/smtpPorts";
 import { queryNodes } from "../../pacemaker/nodes/onEach";
 import { asPacemakerError, findNodeByName, type NodeClient } from "../../pacemaker/nodes/nodeSet";

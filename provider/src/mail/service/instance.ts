@@ -22,7 +22,7 @@ import {
   shortInstanceName,
   defaultPostfixInstance,
 } from "../model/instance";
-import { expansionArguments } from "../configuration/model/references";
+import { expansionArguments } from "../configuration/model/expansion";
 import { ignoreWarning } from "../../common/reporter";
 import { asPacemakerError, findNodeByName, type NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { findOnlineNodes } from "../../pacemaker/nodes/online";

@@ -1,6 +1,6 @@
 /** Finds the parameters that the server does not set, and that would have other values in the Postfix of a node. */
 import { compareVersions, expandParameter } from "../../../mail/configuration/model/expansion";
-import { parseServiceOverrides } from "../../../mail/configuration/model/masterCf";
+import { parseServiceOverrides } from "../../../mail/configuration/model/syntax";
 import {
   affectsMail,
   behaviourWithoutParameters,

@@ -1,6 +1,6 @@
 /** Gives the files that a rollout cannot write a place in /etc/postfix, and rewrites what names them. */
 import { posix } from "node:path";
-import { expandKnownReferences } from "../../../mail/configuration/model/references";
+import { expandKnownReferences } from "../../../mail/configuration/model/expansion";
 import type { CarriedFile } from "./carriedFiles";
 import { lookAtFiles } from "./namedFiles";
 import { note, type Note } from "./note";

@@ -1,7 +1,7 @@
 /** Finds the files that a Postfix configuration names, also inside other files. */
 import { posix } from "node:path";
 import { ofAnyDistribution } from "../../../common/distributions";
-import { parseMainCf } from "../../../mail/configuration/model/mainCf";
+import { parseMainCf } from "../../../mail/configuration/model/syntax";
 import { findPaths, type TableUse } from "../../../mail/configuration/model/tableUses";
 import { formatOfTableType, formatOfUse, type TextFormat } from "../../../mail/configuration/model/textFormats";
 import { allScopes, findOwnParts, isEnabledIn, valueIn, withoutInlineTables, type Scope } from "./scopes";

@@ -1,7 +1,7 @@
 /** Makes sure that the nodes will not relay for a client that the server refuses. */
 import { ofAnyDistribution } from "../../../common/distributions";
 import { expandParameter } from "../../../mail/configuration/model/expansion";
-import { parseServiceOverrides } from "../../../mail/configuration/model/masterCf";
+import { parseServiceOverrides } from "../../../mail/configuration/model/syntax";
 import { haveSameWords } from "../../../mail/comparison/model/versionDefaults";
 import { defaultsOnNode, listSituations } from "./defaults";
 import { rewritePaths, type Moves } from "./moves";

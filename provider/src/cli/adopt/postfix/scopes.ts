@@ -1,6 +1,6 @@
 /** Lists the values that Postfix's parameters have in main.cf, and in each service that overrides some of them. */
-import { parseServiceOverrides } from "../../../mail/configuration/model/masterCf";
-import { expandKnownReferences } from "../../../mail/configuration/model/references";
+import { parseServiceOverrides } from "../../../mail/configuration/model/syntax";
+import { expandKnownReferences } from "../../../mail/configuration/model/expansion";
 import type { Configuration } from "./server";
 
 export interface Scope {

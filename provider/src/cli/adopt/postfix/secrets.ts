@@ -1,7 +1,7 @@
 /** Selects the settings and files that go into the secrets of the stack, because a program is usually committed. */
 import { posix } from "node:path";
 import { isPasswordMaps, secrecyOf, type Subject } from "../../../common/secrecy";
-import { parseServiceOverrides } from "../../../mail/configuration/model/masterCf";
+import { parseServiceOverrides } from "../../../mail/configuration/model/syntax";
 import { findSecretParameters } from "../../../mail/configuration/model/secretSettings";
 import type { Reference } from "./references";
 import type { Configuration, ReadFile } from "./server";

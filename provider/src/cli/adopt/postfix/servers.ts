@@ -1,7 +1,7 @@
 /** Describes the milters, filters, databases and other servers that a Postfix configuration asks. */
 import { groupEntries } from "../../../common/groups";
 import { servicesArgument, type Endpoint } from "../../../mail/lint/uses";
-import { parseMainCf } from "../../../mail/configuration/model/mainCf";
+import { parseMainCf } from "../../../mail/configuration/model/syntax";
 import type { NamedFile } from "./namedFiles";
 import { note, type Note } from "./note";
 import { namesIn, scopeOf, valueIn, withoutInlineTables, wordsOf } from "./scopes";

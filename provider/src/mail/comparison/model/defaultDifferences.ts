@@ -1,6 +1,6 @@
 /** Compares the parameters that main.cf does not set, on nodes whose Postfix has different defaults for them. */
 import { compareVersions } from "../../configuration/model/expansion";
-import { parseServiceOverrides } from "../../configuration/model/masterCf";
+import { parseServiceOverrides } from "../../configuration/model/syntax";
 import type { PostfixSetup } from "./sync";
 import {
   affectsMail,

@@ -2,7 +2,7 @@
 import { printableName } from "../../../common/toolOutput";
 import { isParameterOfReleases, isServiceOfReleases } from "./debianReleases";
 import { adviseOnDefault, describeDefault, findDifferingDefaults, isSameDefault } from "./defaultDifferences";
-import { findDifferingParameters } from "../../configuration/model/mainCf";
+import { findDifferingParameters } from "../../configuration/model/syntax";
 import { isOwnFile } from "../../configuration/model/ownFiles";
 import { isSameFile, isSameParameter, isSameService } from "../../configuration/model/sameValue";
 import { describeFile, describeParameter, describeService, hiddenParametersOf } from "./setupTexts";

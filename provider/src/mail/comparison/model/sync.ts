@@ -3,8 +3,7 @@ import type { TimeoutScale } from "../../../common/timeoutFactor";
 import { revisionFolder } from "../../../pacemaker/model/files";
 import { programOf } from "../../../node/program";
 import { findConfigFolderCommand } from "../../model/instance";
-import type { MainChanges } from "../../configuration/model/mainCf";
-import type { MasterChanges } from "../../configuration/model/masterCf";
+import type { MainChanges, MasterChanges } from "../../configuration/model/syntax";
 import type { Surroundings } from "./surroundings";
 import { listParameters } from "../../configuration/model/textFormats";
 

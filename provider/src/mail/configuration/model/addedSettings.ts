@@ -1,7 +1,7 @@
 /** The parameters that the package adds to main.cf, unless the program or the node says otherwise. */
 import { debian } from "../../../common/distributions";
 import { contentDigest } from "../../../pacemaker/model/files";
-import { parseServiceOverrides } from "./masterCf";
+import { parseServiceOverrides } from "./syntax";
 import { refusalTablePaths, refusalTables } from "./refusals";
 
 export interface SettingsOfNode {

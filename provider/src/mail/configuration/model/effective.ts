@@ -10,8 +10,8 @@ import {
   type PostfixSettings,
 } from "../../model/listening";
 import { emptyMynetworksOption } from "../../model/instance";
-import { findDifferingParameters, parseMainCf, type MainChanges } from "./mainCf";
-import { expansionArguments } from "./references";
+import { findDifferingParameters, parseMainCf, type MainChanges } from "./syntax";
+import { expansionArguments } from "./expansion";
 
 /** The exit code and the output (`words`) of a command on a node. */
 interface CommandOutput {

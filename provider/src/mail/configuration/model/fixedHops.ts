@@ -2,9 +2,8 @@
 import { pythonCommand } from "../../../common/python";
 import type { TimeoutScale } from "../../../common/timeoutFactor";
 import { programOf } from "../../../node/program";
-import { logicalLines } from "./logicalLines";
-import { parseMasterCf, parseServiceOverrides } from "./masterCf";
-import { expandKnownReferences } from "./references";
+import { logicalLines, parseMasterCf, parseServiceOverrides } from "./syntax";
+import { expandKnownReferences } from "./expansion";
 import type { FixedHop } from "./refusals";
 import { findPaths } from "./tableUses";
 

@@ -3,9 +3,16 @@
  * records are comments in the file that they describe, so they are rolled back with it, and need no Pulumi state.
  */
 import type { ObservedFiles } from "../../../pacemaker/model/files";
-import { ensureFinalNewline } from "./logicalLines";
-import { editMainCf, findDifferingParameters, parseMainCf, type MainChanges } from "./mainCf";
-import { editMasterCf, parseMasterCf, type MasterChanges } from "./masterCf";
+import {
+  ensureFinalNewline,
+  editMainCf,
+  findDifferingParameters,
+  parseMainCf,
+  editMasterCf,
+  parseMasterCf,
+  type MainChanges,
+  type MasterChanges,
+} from "./syntax";
 
 /** The former value of each declared parameter, service or file, by its name. Null means that the node had none. */
 type Records = ReadonlyMap<string, string | null>;

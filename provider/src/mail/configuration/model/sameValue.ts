@@ -1,6 +1,6 @@
 /** Decides whether a parameter or a service means the same on two nodes, whatever its spelling. */
 import { effectiveValueOf } from "../../comparison/model/defaultDifferences";
-import { parseServiceOverrides } from "./masterCf";
+import { parseServiceOverrides } from "./syntax";
 import type { PostfixSetup } from "../../comparison/model/sync";
 
 /** A text, and the node that has it. */

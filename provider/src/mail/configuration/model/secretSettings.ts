@@ -1,8 +1,8 @@
 /** Finds the parameters that are secret, also those that are only a part of a secret value. */
 import { secrecyOf } from "../../../common/secrecy";
 import { nestedTexts } from "../../../common/texts";
-import { parseServiceOverrides } from "./masterCf";
-import { expandKnownReferences } from "./references";
+import { parseServiceOverrides } from "./syntax";
+import { expandKnownReferences } from "./expansion";
 
 type Values = ReadonlyMap<string, string>;
 

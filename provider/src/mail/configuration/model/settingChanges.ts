@@ -1,8 +1,6 @@
 /** Compares the present main.cf and master.cf of each node with their successors, and hides the secrets among the values. */
 import { maskSecrets } from "../../../common/secretSet";
-import { collapseWhiteSpace } from "./logicalLines";
-import { parseMainCf } from "./mainCf";
-import { parseMasterCf } from "./masterCf";
+import { collapseWhiteSpace, parseMainCf, parseMasterCf } from "./syntax";
 import { findHiddenParameters, isHiddenService, type Settings } from "./secretSettings";
 import { withoutTemporarySettings } from "./temporarySettings";
 

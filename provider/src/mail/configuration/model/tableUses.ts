@@ -1,8 +1,7 @@
 /** Finds the lookup tables and other files that main.cf and master.cf refer to. */
 import { posix } from "node:path";
-import { parseMainCf } from "./mainCf";
-import { parseMasterCf, parseServiceOverrides } from "./masterCf";
-import { expandKnownReferences } from "./references";
+import { parseMainCf, parseMasterCf, parseServiceOverrides } from "./syntax";
+import { expandKnownReferences } from "./expansion";
 
 /** A reference to a file in main.cf or master.cf. */
 export interface TableUse {

@@ -1,6 +1,6 @@
 /** Finds out which files Postfix reads as text, and in which format. */
 import { posix } from "node:path";
-import { parseMainCf } from "./mainCf";
+import { parseMainCf } from "./syntax";
 import { findPaths, type TableUse } from "./tableUses";
 
 /**

@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import type { Cib, Primitive } from "../../../pacemaker/model/cib";
 import { sameAddress } from "../../../pacemaker/model/network";
 import { isNetworkOnly } from "../../../pacemaker/model/networkMembers";
-import { expandReferences } from "../../configuration/model/references";
+import { expandReferences } from "../../configuration/model/expansion";
 import { mountDirectoryOf } from "../../spool/model/locate";
 import type { PostfixSetup } from "../../comparison/model/sync";
 
