@@ -1,11 +1,11 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import {
-  parsePostconfOutput,
   findDeclaredHotStandbyProblems,
   findHotStandbyProblems,
   findListeningProblems,
 } from "../../../provider/src/mail/model/listening";
+import { parseMainCf } from "../../../provider/src/mail/configuration/model/syntax";
 
 const ip = "192.0.2.25";
 
@@ -96,7 +96,7 @@ describe("the hot standby check of a Postfix configuration", () => {
 
 test("parses the output of postconf", () => {
   assert.deepEqual(
-    [...parsePostconfOutput("inet_interfaces = all\nsmtp_bind_address =\nmessage\n")],
+    [...parseMainCf("inet_interfaces = all\nsmtp_bind_address =\nmessage\n")],
     [
       ["inet_interfaces", "all"],
       ["smtp_bind_address", ""],

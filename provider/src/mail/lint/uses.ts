@@ -42,7 +42,7 @@ export function servicesArgument({ main, master }: PostfixTexts): string {
     const overrides = parseServiceOverrides(line);
     const values = new Map([...Object.entries({ ...defaults, ...main }), ...overrides]);
     // A server in a condition such as ${name?value} counts as used.
-    const expand = (text: string): string => expandKnownReferences(text, values).text.replace(/\$\{\w+[?:]/g, "{");
+    const expand = (text: string): string => expandKnownReferences(text, values).replace(/\$\{\w+[?:]/g, "{");
     const settings = Object.fromEntries([...values].map(([parameter, text]) => [parameter, expand(text)]));
     return { name, type, columns, program: columns[5] ?? "", arguments: "", settings, options: [...overrides.keys()] };
   });

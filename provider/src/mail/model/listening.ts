@@ -2,8 +2,8 @@
 import { isIP, isIPv6 } from "node:net";
 import { PacemakerError, refusedChange } from "../../common/errors";
 import { sameAddress } from "../../pacemaker/model/network";
-import { joinServiceFields, parseServiceOverrides } from "../configuration/model/syntax";
-import { expandReferences } from "../configuration/model/expansion";
+import { joinServiceFields, parseServiceOverrides, splitList } from "../configuration/model/syntax";
+import { expandReferences, type Values } from "../configuration/model/expansion";
 
 /**
  * The meta attributes of a Postfix in hot standby. After one failure the address leaves the node at once, and Pacemaker
@@ -41,22 +41,12 @@ export const greetingParameters = ["inet_interfaces", "inet_protocols", "smtpd_b
 /** Returns the banner: the text of the SMTP greeting after the reply code. */
 export const smtpBannerOf = ({ parameters }: PostfixSettings): string => parameters.get("smtpd_banner") ?? "";
 
-/** Parses the output of `postconf`, which has one `name = value` line for each parameter. */
-export function parsePostconfOutput(text: string): Map<string, string> {
-  return new Map(
-    text.split("\n").flatMap((line) => {
-      const [, name, value] = /^(\w+) =(.*)$/.exec(line) ?? [];
-      return name === undefined ? [] : [[name, value!.trim()] as const];
-    }),
-  );
-}
-
 /**
  * Returns the reasons why Postfix cannot run on a node that does not hold the address `ip`, or would not answer once
  * the address moves to that node. Each reason is a sentence that includes the fix. See postconf(5) and master(5).
  */
 export function findHotStandbyProblems({ parameters, services, expandedNames }: PostfixSettings, ip: string): string[] {
-  const interfaces = splitList(parameters.get("inet_interfaces") ?? "all");
+  const interfaces = interfacesOf(parameters);
   return [
     ...(interfaces.includes("all")
       ? []
@@ -127,7 +117,7 @@ export function findListeningProblems(
   { parameters, services }: PostfixSettings,
   ip: string,
 ): { readonly parameter: string; readonly text: string }[] {
-  const interfaces = splitList(parameters.get("inet_interfaces") ?? "all");
+  const interfaces = interfacesOf(parameters);
   // Only the node can resolve a host name, so assume that any host name may resolve to the address.
   const mayListen = [...interfaces, ...services.flatMap(hostOfService)].some(
     (entry) => isHostName(entry) || [ip, isIPv6(ip) ? "::" : "0.0.0.0"].some((one) => matchesAddress(entry, one)),
@@ -150,14 +140,12 @@ export function findListeningProblems(
  * address.
  */
 export function findSettingsBoundTo({ parameters, services }: PostfixSettings, ip: string): string[] {
-  const interfaces = splitList(parameters.get("inet_interfaces") ?? "all");
+  const interfaces = interfacesOf(parameters);
   return [
     ...(interfaces.some((entry) => matchesAddress(entry, ip)) ? ["inet_interfaces"] : []),
-    ...services.flatMap((line) => {
-      const [service = "", serviceType] = line.trim().split(/\s+/);
-      const host = service.slice(0, service.lastIndexOf(":"));
-      return serviceType === "inet" && matchesAddress(host, ip) ? [`${service} in master.cf`] : [];
-    }),
+    ...services
+      .filter((line) => hostOfService(line).some((host) => matchesAddress(host, ip)))
+      .map((line) => `${line.trim().split(/\s+/)[0]} in master.cf`),
   ];
 }
 
@@ -167,7 +155,7 @@ export function findSettingsBoundTo({ parameters, services }: PostfixSettings, i
  */
 export const parseInterfaceAddresses = (interfaces: string): string[] =>
   splitList(interfaces)
-    .map((entry) => entry.replace(/^\[(.*)\]$/, "$1"))
+    .map(withoutBrackets)
     .filter((entry) => isIP(entry) !== 0);
 
 /**
@@ -185,7 +173,7 @@ function hostOfService(line: string): string[] {
   return serviceType === "inet" && service.includes(":") ? [service.slice(0, service.lastIndexOf(":"))] : [];
 }
 
-function findProtocolProblems(parameters: PostfixSettings["parameters"], ip: string): string[] {
+function findProtocolProblems(parameters: Values, ip: string): string[] {
   const protocols = splitList(parameters.get("inet_protocols") ?? "all");
   if (protocols.includes("all") || protocols.includes(isIPv6(ip) ? "ipv6" : "ipv4")) return [];
   return [`inet_protocols is "${protocols.join(" ")}", so it would not listen at ${ip}: set inet_protocols = all`];
@@ -259,17 +247,15 @@ function declaredSettings(
   return { parameters: new Map(parameters), services, expandedNames };
 }
 
-function splitList(text: string): string[] {
-  return text.split(/[\s,]+/).filter((word) => word !== "");
-}
-
 /** Whether an entry of inet_interfaces is a name that may resolve to a non-loopback address. */
 function isHostName(entry: string): boolean {
   const isLoopback = ["localhost", "loopback-only"].includes(entry);
-  return !isLoopback && isIP(entry.replace(/^\[(.*)\]$/, "$1")) === 0;
+  return !isLoopback && isIP(withoutBrackets(entry)) === 0;
 }
 
-/** Whether `text` is the address `ip`. Postfix writes IPv6 addresses in brackets. */
-function matchesAddress(text: string, ip: string): boolean {
-  return sameAddress(text.replace(/^\[(.*)\]$/, "$1"), ip);
-}
+/** Postfix writes IPv6 addresses in brackets. */
+const withoutBrackets = (text: string): string => text.replace(/^\[(.*)\]$/, "$1");
+
+const matchesAddress = (text: string, ip: string): boolean => sameAddress(withoutBrackets(text), ip);
+
+const interfacesOf = (parameters: Values): string[] => splitList(parameters.get("inet_interfaces") ?? "all");

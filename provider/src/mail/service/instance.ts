@@ -8,7 +8,6 @@ import {
   hotStandbyParameters,
   addressChangeAdvice,
   hotStandbyError,
-  parsePostconfOutput,
   findHotStandbyProblems,
   type PostfixSettings,
 } from "../model/listening";
@@ -28,6 +27,7 @@ import { asPacemakerError, findNodeByName, type NodeClient } from "../../pacemak
 import { findOnlineNodes } from "../../pacemaker/nodes/online";
 import { printable } from "../../common/toolOutput";
 import { groupEntries } from "../../common/groups";
+import { parseMainCf } from "../configuration/model/syntax";
 
 /**
  * Verifies that the unit's Postfix instance exists on every reachable node. Debian's template unit accepts any instance
@@ -177,5 +177,5 @@ export async function readPostfixSettings(
         return [name, expanded.trim()] as const;
       }),
   );
-  return { parameters: parsePostconfOutput(parameters), services, expandedNames: new Map(expandedNames) };
+  return { parameters: parseMainCf(parameters), services, expandedNames: new Map(expandedNames) };
 }

@@ -1,27 +1,25 @@
 /** Finds the parameters that the server does not set, and that would have other values in the Postfix of a node. */
-import { compareVersions, expandParameter } from "../../../mail/configuration/model/expansion";
-import { parseServiceOverrides } from "../../../mail/configuration/model/syntax";
+import {
+  compareVersions,
+  expandParameter,
+  listScopes,
+  namesIn,
+  type Values,
+} from "../../../mail/configuration/model/expansion";
+import { haveSameWords } from "../../../mail/configuration/model/syntax";
 import {
   affectsMail,
   behaviourWithoutParameters,
-  haveSameWords,
   isCipherParameter,
   securityDefaults,
 } from "../../../mail/comparison/model/versionDefaults";
 import { readNodeReleases, type NodeRelease } from "../generatedData";
 import { note, type Note } from "./note";
-import { namesIn } from "./scopes";
 import type { Configuration } from "./server";
 
-type Values = ReadonlyMap<string, string>;
-
-/**
- * Returns the raw values of all parameters: first in main.cf, then in each service that overrides some, and then in all
- * of these under overload, when the master daemon sets `stress`.
- */
-export function listSituations({ main, master, defaults }: Configuration): Values[] {
-  const services = [...master.values()].map(parseServiceOverrides).filter(({ size }) => size > 0);
-  const usual = [new Map<string, string>(), ...services].map((own) => new Map([...defaults, ...main, ...own]));
+/** Returns the scopes of `listScopes`, and then the same under overload, when the master daemon sets `stress`. */
+export function listSituations(configuration: Configuration): Values[] {
+  const usual = listScopes(configuration);
   return [...usual, ...usual.map((values) => new Map(values).set("stress", "yes"))];
 }
 

@@ -1,6 +1,6 @@
 /** Gives the files that a rollout cannot write a place in /etc/postfix, and rewrites what names them. */
 import { posix } from "node:path";
-import { expandKnownReferences } from "../../../mail/configuration/model/expansion";
+import { expandReferences, type Values } from "../../../mail/configuration/model/expansion";
 import type { CarriedFile } from "./carriedFiles";
 import { lookAtFiles } from "./namedFiles";
 import { note, type Note } from "./note";
@@ -52,7 +52,7 @@ export function rewritePaths(text: string, moves: Moves): string {
 
 /** Rewrites main.cf and master.cf. A word that puts an old path together from parameters is written out. */
 export function rewriteConfiguration(original: Configuration, moves: Moves): Configuration {
-  const mapValues = (from: ReadonlyMap<string, string>, change: (value: string) => string): Map<string, string> =>
+  const mapValues = (from: Values, change: (value: string) => string): Map<string, string> =>
     new Map([...from].map(([name, value]) => [name, change(value)]));
   const rewrite = (value: string): string => rewritePaths(value, moves);
   // The default of alias_maps names /etc/aliases, which may be a link.
@@ -64,10 +64,11 @@ export function rewriteConfiguration(original: Configuration, moves: Moves): Con
     main: mapValues(new Map([...original.main, ...defaults]), rewrite),
     master: mapValues(original.master, rewrite),
   };
-  const writeOut = (text: string, values: ReadonlyMap<string, string>): string =>
+  const writeOut = (text: string, values: Values): string =>
     text.replace(/(?:\$\{\w+\}|[^\s,{}])+/g, (word) => {
-      const { text: expanded, isComplete } = expandKnownReferences(word, values);
-      return isComplete && rewrite(expanded) !== expanded ? rewrite(expanded).replaceAll("$", "$$$$") : word;
+      const expanded = expandReferences(word, values);
+      if (expanded === undefined || rewrite(expanded) === expanded) return word;
+      return rewrite(expanded).replaceAll("$", "$$$$");
     });
   const { values } = scopeOf(literal);
   const main = mapValues(literal.main, (value) => writeOut(value, values));

@@ -1,8 +1,7 @@
 /** Makes sure that the nodes will not relay for a client that the server refuses. */
 import { ofAnyDistribution } from "../../../common/distributions";
-import { expandParameter } from "../../../mail/configuration/model/expansion";
-import { parseServiceOverrides } from "../../../mail/configuration/model/syntax";
-import { haveSameWords } from "../../../mail/comparison/model/versionDefaults";
+import { expandParameter, type Values } from "../../../mail/configuration/model/expansion";
+import { parseServiceOverrides, haveSameWords } from "../../../mail/configuration/model/syntax";
 import { defaultsOnNode, listSituations } from "./defaults";
 import { rewritePaths, type Moves } from "./moves";
 import { readNodeReleases } from "../generatedData";
@@ -10,8 +9,6 @@ import { note, type Note } from "./note";
 import { wordsOf } from "./scopes";
 import type { ServerSettings } from "./server";
 import type { DeclaredSettings } from "./settings";
-
-type Values = ReadonlyMap<string, string>;
 
 const restrictionLists = ["client", "helo", "sender", "relay", "recipient", "data", "end_of_data"].map(
   (stage) => `smtpd_${stage}_restrictions`,

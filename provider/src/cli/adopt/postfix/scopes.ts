@@ -1,13 +1,13 @@
 /** Lists the values that Postfix's parameters have in main.cf, and in each service that overrides some of them. */
 import { parseServiceOverrides } from "../../../mail/configuration/model/syntax";
-import { expandKnownReferences } from "../../../mail/configuration/model/expansion";
+import { namesIn, expandKnownParameter, type Values } from "../../../mail/configuration/model/expansion";
 import type { Configuration } from "./server";
 
 export interface Scope {
   /** The raw values of all parameters, with the defaults. */
-  readonly values: ReadonlyMap<string, string>;
+  readonly values: Values;
   /** The expanded values of the parameters that the configuration sets, and of those that name a table by default. */
-  readonly settings: ReadonlyMap<string, string>;
+  readonly settings: Values;
 }
 
 /** @param fields the fields of a service, or nothing for main.cf alone */
@@ -15,8 +15,7 @@ export function scopeOf({ main, defaults }: Configuration, fields = ""): Scope {
   const overrides = parseServiceOverrides(fields);
   const values = new Map([...defaults, ...main, ...overrides]);
   const names = [...main.keys(), ...overrides.keys(), "alias_maps", "alias_database"];
-  const expand = (name: string): string => expandKnownReferences(values.get(name) ?? "", values, [name]).text;
-  return { values, settings: new Map(names.map((name) => [name, expand(name)])) };
+  return { values, settings: new Map(names.map((name) => [name, expandKnownParameter(name, values)])) };
 }
 
 export function allScopes(configuration: Configuration): Scope[] {
@@ -25,14 +24,9 @@ export function allScopes(configuration: Configuration): Scope[] {
 }
 
 /** Returns the expanded value of a parameter, also if it has its default. */
-export const valueIn = ({ values }: Scope, name: string): string =>
-  expandKnownReferences(values.get(name) ?? "", values, [name]).text;
+export const valueIn = ({ values }: Scope, name: string): string => expandKnownParameter(name, values);
 
 export const isEnabledIn = (scope: Scope, name: string): boolean => valueIn(scope, name).toLowerCase() === "yes";
-
-/** Returns the names of the parameters that a raw value refers to. */
-export const namesIn = (value: string): string[] =>
-  [...value.matchAll(/\$\$|\$[{(]?(\w+)/g)].flatMap(([, name]) => name ?? []);
 
 /** Returns the user's own parameters that other values refer to. */
 export function findOwnParts({ main, master, defaults }: Configuration): ReadonlySet<string> {

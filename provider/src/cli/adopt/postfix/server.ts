@@ -9,18 +9,12 @@ import { auditTablesCommand, type ToolTable } from "../../../mail/configuration/
 import type { Surroundings } from "../../../mail/comparison/model/surroundings";
 import { programOf } from "../../../node/program";
 import type { Host } from "../../../ssh/exec";
+import type { Values, Settings } from "../../../mail/configuration/model/expansion";
 
 export const configFolder = "/etc/postfix";
 
-/** The content of main.cf and master.cf. */
-export interface Configuration {
-  /** The parameters that main.cf sets, as `postconf -n` prints them. */
-  readonly main: ReadonlyMap<string, string>;
-  /** The fields of each service, keyed by "service/type". */
-  readonly master: ReadonlyMap<string, string>;
-  /** The values of the parameters that main.cf does not set. */
-  readonly defaults: ReadonlyMap<string, string>;
-}
+/** The content of main.cf and master.cf as postconf prints it, and the defaults. */
+export type Configuration = Required<Settings>;
 
 export interface Listener {
   /** "ADDRESS:PORT", or the path of a Unix socket. */
@@ -33,9 +27,9 @@ export interface ServerSettings extends Configuration {
   /** Whether the system is Debian, or is derived from it. */
   readonly isDebian: boolean;
   /** The values of myhostname, mydomain and mynetworks, which Postfix can derive from the machine. */
-  readonly derived: ReadonlyMap<string, string>;
+  readonly derived: Values;
   /** All parameters, as `postconf -x` expands them. It may be incomplete if `derived` lacks mynetworks. */
-  readonly effective: ReadonlyMap<string, string>;
+  readonly effective: Values;
   /** The names in main.cf that are no parameters, and that nothing refers to. */
   readonly unused: readonly string[];
   readonly listeners: readonly Listener[];

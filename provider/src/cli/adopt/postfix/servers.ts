@@ -4,8 +4,9 @@ import { servicesArgument, type Endpoint } from "../../../mail/lint/uses";
 import { parseMainCf } from "../../../mail/configuration/model/syntax";
 import type { NamedFile } from "./namedFiles";
 import { note, type Note } from "./note";
-import { namesIn, scopeOf, valueIn, withoutInlineTables, wordsOf } from "./scopes";
+import { scopeOf, valueIn, withoutInlineTables, wordsOf } from "./scopes";
 import type { AskedServer, Configuration, Listener, Server, ServerSettings } from "./server";
+import { namesIn } from "../../../mail/configuration/model/expansion";
 
 /** Returns a note for each server. One that runs on the same machine is named with its systemd unit and its package. */
 export async function describeServers(

@@ -10,7 +10,7 @@ import { isFencingDevice } from "../../../pacemaker/model/cib";
 import { listUnitManagers } from "../../../pacemaker/model/managers";
 import { parseAddresses, showAddressesCommand } from "../../../pacemaker/model/network";
 import { parseUnit, startProperties, unitProperties } from "../../../pacemaker/model/unit";
-import { greetingParameters, parsePostconfOutput } from "../../../mail/model/listening";
+import { greetingParameters } from "../../../mail/model/listening";
 import { findConfigFolderCommand, postfixInstanceOfUnit, emptyMynetworksOption } from "../../../mail/model/instance";
 import { postfixSetupScript, type PostfixSetup } from "../../../mail/comparison/model/sync";
 import { pythonCommand } from "../../../common/python";
@@ -19,6 +19,7 @@ import { scaleLimit, type TimeoutScale } from "../../../common/timeoutFactor";
 import { listRestartableCommand } from "../rules/needrestart";
 import { parseListeners, showListenersCommand } from "../../../mail/lint/listeners";
 import type { ExecResult } from "../../../ssh/exec";
+import { parseMainCf } from "../../../mail/configuration/model/syntax";
 
 /** How long each command of batch.py may take. */
 const jobTimeoutSeconds = 20;
@@ -175,7 +176,7 @@ export function parseNodeSnapshot(targets: InspectionTargets, results: JobResult
           folder: folder.trim().split("\n").at(-1)!,
           setup: parsedSetup,
           listeners: parseListeners(stdoutOf("listeners") ?? ""),
-          settings: { parameters: parsePostconfOutput(settings), services: Object.values(parsedSetup.master) },
+          settings: { parameters: parseMainCf(settings), services: Object.values(parsedSetup.master) },
         };
         return [[instance, snapshot] as const];
       }),

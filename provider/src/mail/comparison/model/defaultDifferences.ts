@@ -1,14 +1,8 @@
 /** Compares the parameters that main.cf does not set, on nodes whose Postfix has different defaults for them. */
 import { compareVersions } from "../../configuration/model/expansion";
-import { parseServiceOverrides } from "../../configuration/model/syntax";
+import { parseServiceOverrides, haveSameWords } from "../../configuration/model/syntax";
 import type { PostfixSetup } from "./sync";
-import {
-  affectsMail,
-  behaviourWithoutParameters,
-  haveSameWords,
-  isCipherParameter,
-  securityDefaults,
-} from "./versionDefaults";
+import { affectsMail, behaviourWithoutParameters, isCipherParameter, securityDefaults } from "./versionDefaults";
 
 /** Returns the expanded value of a parameter. If the node's Postfix lacks it, that is the value that it behaves like. */
 export const effectiveValueOf = ({ effective, version }: PostfixSetup, name: string): string | undefined =>

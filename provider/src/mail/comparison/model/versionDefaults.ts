@@ -78,9 +78,3 @@ export function behaviourWithoutParameters(version: string): ReadonlyMap<string,
     ["tls_required_enable", "no"],
   ]);
 }
-
-/** Whether two values differ at most in their separators. */
-export function haveSameWords(one: string, other: string): boolean {
-  const wordsOf = (value: string): string => (value.match(/[^\s,]+/g) ?? []).join(" ");
-  return wordsOf(one) === wordsOf(other);
-}

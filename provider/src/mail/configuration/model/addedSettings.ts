@@ -1,7 +1,7 @@
 /** The parameters that the package adds to main.cf, unless the program or the node says otherwise. */
 import { debian } from "../../../common/distributions";
 import { contentDigest } from "../../../pacemaker/model/files";
-import { parseServiceOverrides } from "./syntax";
+import { splitList, listServiceOverrides } from "./syntax";
 import { refusalTablePaths, refusalTables } from "./refusals";
 
 export interface SettingsOfNode {
@@ -41,9 +41,7 @@ const hasTlsManager = ({ master }: SettingsOfNode): boolean => master.has("tlsmg
 /** A certificate that only the node names may be missing, and Postfix would then offer STARTTLS and fail. */
 function hasCertificate({ main, declaredPaths, hasSnakeoil }: SettingsOfNode): boolean {
   const present = [...declaredPaths, ...(hasSnakeoil ? [debian.placeholder.certificate] : [])];
-  return certificateParameters.some((name) =>
-    (main.get(name) ?? "").split(/[\s,]+/).some((one) => present.includes(one)),
-  );
+  return certificateParameters.some((name) => splitList(main.get(name) ?? "").some((one) => present.includes(one)));
 }
 
 function listAddedSettings(folder: string): AddedSetting[] {
@@ -97,7 +95,7 @@ export interface Additions {
 
 export function planAdditions(node: SettingsOfNode): Additions {
   const { main, declared } = node;
-  const options = [...node.master.values()].flatMap((line) => [...parseServiceOverrides(line).keys()]);
+  const options = listServiceOverrides(node.master).flatMap((overrides) => [...overrides.keys()]);
   const isSet = (name: string): boolean => main.has(name) || declared.includes(name);
   const changes: Record<string, string | null> = {};
   const descriptions: string[] = [];

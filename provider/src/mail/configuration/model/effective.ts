@@ -5,7 +5,6 @@ import { refusedChange } from "../../../common/errors";
 import {
   hotStandbyParameters,
   hotStandbyError,
-  parsePostconfOutput,
   findHotStandbyProblems,
   type PostfixSettings,
 } from "../../model/listening";
@@ -61,7 +60,7 @@ export function parseEffectiveSettings(outputs: readonly CommandOutput[]): Effec
   const linesOf = (text: string): string[] => text.split("\n").filter(Boolean);
   return {
     set: parseMainCf(set),
-    parameters: parsePostconfOutput(parameters),
+    parameters: parseMainCf(parameters),
     services: linesOf(services),
     expandedNames: new Map(
       linesOf(names).map((line) => {

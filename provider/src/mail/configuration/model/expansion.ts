@@ -1,26 +1,87 @@
 /**
- * Computes the value that `postconf -x` would print, for a Postfix that cannot be asked, such as that of a node which
- * does not exist yet. postconf(5) has the syntax. tests/cluster/postfix/adoptedPolicy.test.ts compares the two.
+ * Expands references to Postfix parameters, such as `$myhostname`, as `postconf -x` would. postconf(5) has the syntax.
+ * tests/cluster/postfix/adoptedPolicy.test.ts compares the two.
  */
+import { listServiceOverrides } from "./syntax";
 
-type Values = ReadonlyMap<string, string>;
+/** The values of parameters by name. */
+export type Values = ReadonlyMap<string, string>;
 
-/** A parameter that is not defined, or that refers to itself, is empty. */
-export function expandParameter(name: string, values: Values, expanding: readonly string[] = []): string {
-  return expanding.includes(name) ? "" : expandText(values.get(name) ?? "", values, [...expanding, name]);
+export interface Settings {
+  readonly main: Values;
+  /** The fields of each service, keyed by "service/type". */
+  readonly master: Values;
+  /** The values of the parameters that main.cf does not set. */
+  readonly defaults?: Values;
 }
 
-function expandText(text: string, values: Values, expanding: readonly string[]): string {
-  const found = /\$(?:(\$)|(\w+)|[{(])/.exec(text);
-  if (!found) return text;
-  const [whole, dollar, name] = found;
-  const before = text.slice(0, found.index);
-  if (dollar ?? name) {
-    const rest = expandText(text.slice(found.index + whole.length), values, expanding);
-    return before + (dollar ?? expandParameter(name!, values, expanding)) + rest;
+/**
+ * Returns the raw values of all parameters: first in main.cf, and then in each service that overrides some. The options
+ * of a service also apply to the references in its other options, and in main.cf.
+ */
+export function listScopes({ main, master, defaults = new Map() }: Settings): Values[] {
+  return [[], ...listServiceOverrides(master)].map((overrides) => new Map([...defaults, ...main, ...overrides]));
+}
+
+/** Returns the names of the parameters that a raw value refers to. */
+export const namesIn = (value: string): string[] =>
+  [...value.matchAll(/\$\$|\$[{(]?(\w+)/g)].flatMap(([, name]) => name ?? []);
+
+/** Expands a parameter if `values` has all of Postfix's. One that is not defined, or that refers to itself, is empty. */
+export const expandParameter = (name: string, values: Values, expanding: readonly string[] = []): string =>
+  expanding.includes(name) ? "" : expandText(values.get(name) ?? "", values, [...expanding, name]);
+
+/**
+ * Expands a text if `values` may lack parameters. It leaves what only postconf on a node can then compute: a parameter
+ * that is missing from `values` or refers to itself, and a condition such as `${name?value}`.
+ */
+export const expandKnownReferences = (text: string, values: Values): string =>
+  expandText(text, values, [], (reference) => reference);
+
+/** Like `expandKnownReferences`, for the value of a parameter. */
+export const expandKnownParameter = (name: string, values: Values): string =>
+  expandText(values.get(name) ?? "", values, [name], (reference) => reference);
+
+/** Returns the text with all its references expanded, or undefined if that needs postconf. */
+export function expandReferences(text: string, values: Values): string | undefined {
+  let isComplete = true;
+  const expanded = expandText(text, values, [], () => {
+    isComplete = false;
+    return "";
+  });
+  return isComplete ? expanded : undefined;
+}
+
+/** Matches `$name`, `${name}`, `$(name)` and `$$`, or else only the dollar sign, with which a condition may begin. */
+const referencePattern = /\$(?:\w+|\{\w+\}|\(\w+\)|\$)?/;
+
+/**
+ * @param expanding the parameters that are being expanded, to detect cycles
+ * @param ifUnknown returns what stands for a reference without a value. If it is given, no condition is evaluated.
+ */
+function expandText(
+  text: string,
+  values: Values,
+  expanding: readonly string[],
+  ifUnknown?: (reference: string) => string,
+): string {
+  let [done, rest] = ["", text];
+  for (let found; (found = referencePattern.exec(rest));) {
+    const [reference] = found;
+    const name = reference.replace(/\W/g, "");
+    const value = expanding.includes(name) ? undefined : values.get(name);
+    done += rest.slice(0, found.index);
+    rest = rest.slice(found.index + reference.length);
+    if (reference === "$$") done += "$";
+    else if (value !== undefined) done += expandText(value, values, [...expanding, name], ifUnknown);
+    else if (ifUnknown) done += ifUnknown(reference);
+    else if (reference === "$" && /^[{(]/.test(rest)) {
+      const [expression, after] = splitGroup(rest);
+      done += evaluate(expression, values, expanding);
+      rest = after;
+    } else if (reference === "$") done += "$";
   }
-  const [expression, rest] = splitGroup(text.slice(found.index + 1));
-  return before + evaluate(expression, values, expanding) + expandText(rest, values, expanding);
+  return done + rest;
 }
 
 /** Splits a text that begins with a bracket into what the brackets enclose, and what follows them. */
@@ -68,44 +129,6 @@ function compare(left: string, right: string, isLevel: boolean): number {
 export function compareVersions(one: string, other: string): number {
   const part = (version: string, at: number): number => parseInt(version.split(".")[at] ?? "") || 0;
   return [0, 1, 2].map((at) => part(one, at) - part(other, at)).find((order) => order !== 0) ?? 0;
-}
-
-// Expands references to Postfix parameters, such as `$myhostname`.
-
-const referencePattern = /\$(?:\w+|\{\w+\}|\(\w+\)|\$)?/g;
-
-interface Expansion {
-  readonly text: string;
-  readonly isComplete: boolean;
-}
-
-/**
- * Replaces `$name`, `${name}` and `$(name)` with their values, recursively. It leaves what only postconf on a node can
- * compute: a parameter that is missing from `values` or refers to itself, and a condition such as `${name?value}`.
- *
- * @param expanding The parameters that are being expanded, to detect cycles.
- */
-export function expandKnownReferences(
-  text: string,
-  values: ReadonlyMap<string, string>,
-  expanding: readonly string[] = [],
-): Expansion {
-  let isComplete = true;
-  const expanded = text.replace(referencePattern, (reference) => {
-    if (reference === "$$") return "$";
-    const name = reference.replace(/\W/g, "");
-    const value = expanding.includes(name) ? undefined : values.get(name);
-    const inner = value === undefined ? undefined : expandKnownReferences(value, values, [...expanding, name]);
-    isComplete &&= inner?.isComplete === true;
-    return inner?.text ?? reference;
-  });
-  return { text: expanded, isComplete };
-}
-
-/** Returns the text with all its references expanded, or undefined if that needs postconf. */
-export function expandReferences(text: string, values: ReadonlyMap<string, string>): string | undefined {
-  const expansion = expandKnownReferences(text, values);
-  return expansion.isComplete ? expansion.text : undefined;
 }
 
 /**

@@ -2,7 +2,7 @@
 import { pythonCommand } from "../../../common/python";
 import type { TimeoutScale } from "../../../common/timeoutFactor";
 import { programOf } from "../../../node/program";
-import { logicalLines, parseMasterCf, parseServiceOverrides } from "./syntax";
+import { logicalLines, parseMasterCf, listServiceOverrides } from "./syntax";
 import { expandKnownReferences } from "./expansion";
 import type { FixedHop } from "./refusals";
 import { findPaths } from "./tableUses";
@@ -25,7 +25,7 @@ export function listRoutesCommand(
 ): string[] {
   const declared = routingTables.map((name) => JSON.stringify(main[name] ?? "").replaceAll('"', " "));
   const defaults = new Map(Object.entries({ config_directory: folder, default_database_type: "hash" }));
-  const tables = findPaths(expandKnownReferences(declared.join(" "), defaults).text).map(
+  const tables = findPaths(expandKnownReferences(declared.join(" "), defaults)).map(
     ({ type, path }) => `${type ?? "hash"}:${path}`,
   );
   return pythonCommand("-c", programOf("postfix.routes", scale), folder, tables.join(" "), ...routingTables);
@@ -46,10 +46,10 @@ export function findFixedHops(
   declared: Pick<ReadonlyMap<string, string>, "get">,
   onNode: RoutesOnNode,
 ): FixedHop[] {
-  const options = [...parseMasterCf(master).values()].flatMap((line) => [...parseServiceOverrides(line)]);
+  const options = listServiceOverrides(parseMasterCf(master)).flatMap((overrides) => [...overrides]);
   const values = [...main, ...options]
     .filter(([name]) => isRouting(name))
-    .map(([, value]) => expandKnownReferences(value, main).text);
+    .map(([, value]) => expandKnownReferences(value, main));
   const entriesOf = (path: string): readonly string[] => {
     const text = declared.get(path);
     if (text === undefined) return onNode[path] ?? [];

@@ -1,36 +1,26 @@
 /** Finds the parameters that are secret, also those that are only a part of a secret value. */
 import { secrecyOf } from "../../../common/secrecy";
 import { nestedTexts } from "../../../common/texts";
-import { parseServiceOverrides } from "./syntax";
-import { expandKnownReferences } from "./expansion";
+import { parseServiceOverrides, listServiceOverrides } from "./syntax";
+import { namesIn, expandKnownParameter, type Values, type Settings } from "./expansion";
 
-type Values = ReadonlyMap<string, string>;
-
-export interface Settings {
-  readonly main: Values;
-  /** The fields of each service. */
-  readonly master: Values;
-  /** Postfix's own parameters. If they are given, none of them counts as a part of a secret. */
-  readonly defaults?: Values;
-}
-
-const referencesOf = (text = ""): string[] => [...text.matchAll(/\$[{(]?(\w+)/g)].map(([, name]) => name!);
-
-/** Returns the parameters that have a likely secret in main.cf or in a service, and those from which it is put together. */
+/**
+ * Returns the parameters that have a likely secret in main.cf or in a service, and those from which it is put together.
+ * None of Postfix's own parameters in `defaults` counts as such a part.
+ */
 export function findSecretParameters({ main, master, defaults = new Map() }: Settings): Set<string> {
   const secret = new Set<string>();
-  const services = [...master.values()].map(parseServiceOverrides).filter(({ size }) => size > 0);
   const composed = [...main].filter(([, value]) => value.includes("$"));
-  for (const own of [main, ...services]) {
+  for (const own of [main, ...listServiceOverrides(master)]) {
     const values = new Map([...defaults, ...main, ...own]);
     const isSecret = (name: string): boolean => {
-      const value = expandKnownReferences(values.get(name)!, values, [name]).text;
+      const value = expandKnownParameter(name, values);
       return secrecyOf({ kind: "parameter", name, value }) === "likely";
     };
     const names = new Set([...own, ...composed].map(([name]) => name).filter(isSecret));
     for (const name of names) {
       secret.add(name);
-      for (const part of referencesOf(values.get(name))) if (!defaults.has(part)) names.add(part);
+      for (const part of namesIn(values.get(name) ?? "")) if (!defaults.has(part)) names.add(part);
     }
   }
   return secret;
@@ -46,10 +36,11 @@ export function findHiddenParameters(nodes: readonly Settings[]): ReadonlySet<st
       ),
       ...[...settings.master.values()]
         .filter((value) => secrecyOf({ kind: "service", value }) !== "none")
-        .flatMap((value) => referencesOf(value)),
+        .flatMap(namesIn),
     ]),
   );
-  for (const name of names) for (const { main } of nodes) referencesOf(main.get(name)).forEach((one) => names.add(one));
+  for (const name of names)
+    for (const { main } of nodes) namesIn(main.get(name) ?? "").forEach((one) => names.add(one));
   return names;
 }
 

@@ -1,8 +1,9 @@
 /** Compares the present main.cf and master.cf of each node with their successors, and hides the secrets among the values. */
 import { maskSecrets } from "../../../common/secretSet";
 import { collapseWhiteSpace, parseMainCf, parseMasterCf } from "./syntax";
-import { findHiddenParameters, isHiddenService, type Settings } from "./secretSettings";
+import { findHiddenParameters, isHiddenService } from "./secretSettings";
 import { withoutTemporarySettings } from "./temporarySettings";
+import type { Settings, Values } from "./expansion";
 
 export interface SettingTexts {
   readonly main: string;
@@ -24,7 +25,7 @@ const parse = ({ main, master }: SettingTexts): Settings => ({
   master: parseMasterCf(master),
 });
 
-function compare(kind: SettingChange["kind"], old: Settings["main"], next: Settings["main"]): SettingChange[] {
+function compare(kind: SettingChange["kind"], old: Values, next: Values): SettingChange[] {
   return [...new Set([...old.keys(), ...next.keys()])]
     .filter((name) => old.get(name) !== next.get(name))
     .sort()

@@ -1,4 +1,5 @@
-/** Splits main.cf and master.cf into logical lines, the way Postfix reads them. */
+/** Reads main.cf, master.cf and the lists in their values the way Postfix does, and edits the two files. */
+
 /** A line of main.cf or master.cf with its continuation lines, or a piece of text that Postfix ignores. */
 export interface LogicalLine {
   /** The original text, including line breaks. */
@@ -73,6 +74,13 @@ export const restartRequiredParameters = ["inet_interfaces", "inet_protocols"];
 /** Changes to main.cf, keyed by parameter name. Null removes the parameter, so that Postfix's default applies. */
 export type MainChanges = Readonly<Record<string, string | null>>;
 
+/** Splits a list at its commas and white space. */
+export const splitList = (value: string): string[] => value.match(/[^\s,]+/g) ?? [];
+
+/** Whether two lists differ at most in their separators. */
+export const haveSameWords = (one: string, other: string): boolean =>
+  splitList(one).join(" ") === splitList(other).join(" ");
+
 interface Setting {
   readonly name: string;
   readonly value: string;
@@ -84,7 +92,8 @@ function parseSetting(words: string): Setting | undefined {
 }
 
 /**
- * Parses a main.cf into its values by name. If a parameter is set twice, the last value wins, as postconf(5) specifies.
+ * Parses a main.cf, or the output of postconf, into its values by name. If a parameter is set twice, the last value wins,
+ * as postconf(5) specifies.
  */
 export function parseMainCf(text: string): ReadonlyMap<string, string> {
   return new Map(
@@ -178,11 +187,15 @@ export function parseServiceOverrides(line: string): ReadonlyMap<string, string>
   );
 }
 
+/** Returns the overrides of each service that has some. */
+export const listServiceOverrides = (master: ReadonlyMap<string, string>): ReadonlyMap<string, string>[] =>
+  [...master.values()].map(parseServiceOverrides).filter(({ size }) => size > 0);
+
 /** Parses a master.cf into the fields of each service, keyed by "service/type". */
 export function parseMasterCf(text: string): ReadonlyMap<string, string> {
   return new Map(
     logicalLines(text).flatMap(({ words }) => {
-      const key = words === "" ? undefined : serviceKey(words);
+      const key = serviceKey(words);
       return key === undefined ? [] : [[key, serviceFields(words)] as const];
     }),
   );
@@ -201,7 +214,7 @@ export function editMasterCf(original: string, changes: MasterChanges): string {
   if (differing.size === 0) return text;
   const unwritten = new Map(differing);
   const lines = logicalLines(ensureFinalNewline(text)).map(({ text: line, words }) => {
-    const key = words === "" ? undefined : serviceKey(words);
+    const key = serviceKey(words);
     if (key === undefined || !differing.has(key)) return line;
     const fields = unwritten.get(key);
     unwritten.delete(key);

@@ -1,7 +1,7 @@
 /** Finds the lookup tables and other files that main.cf and master.cf refer to. */
 import { posix } from "node:path";
-import { parseMainCf, parseMasterCf, parseServiceOverrides } from "./syntax";
-import { expandKnownReferences } from "./expansion";
+import { parseMainCf, parseMasterCf } from "./syntax";
+import { listScopes, expandKnownParameter } from "./expansion";
 
 /** A reference to a file in main.cf or master.cf. */
 export interface TableUse {
@@ -17,15 +17,15 @@ export interface TableUse {
  * @param defaults The values of variables that main.cf need not set, such as `config_directory`.
  */
 export function findTableUses(main: string, master: string, defaults: Readonly<Record<string, string>>): TableUse[] {
-  const values = new Map([...Object.entries(defaults), ...parseMainCf(main)]);
-  // The options of a service also apply to the variables in its other options, and in main.cf.
-  const services = [...parseMasterCf(master).values()].map(parseServiceOverrides).filter((options) => options.size > 0);
-  return [[], ...services].flatMap((options) => findUses(new Map([...values, ...options])));
-}
-
-function findUses(values: ReadonlyMap<string, string>): TableUse[] {
-  return [...values].flatMap(([parameter, value]) =>
-    findPaths(expandKnownReferences(value, values, [parameter]).text).map((use) => ({ parameter, ...use })),
+  const settings = {
+    main: parseMainCf(main),
+    master: parseMasterCf(master),
+    defaults: new Map(Object.entries(defaults)),
+  };
+  return listScopes(settings).flatMap((values) =>
+    [...values.keys()].flatMap((parameter) =>
+      findPaths(expandKnownParameter(parameter, values)).map((use) => ({ parameter, ...use })),
+    ),
   );
 }
 
@@ -37,7 +37,7 @@ export function findPaths(text: string): Omit<TableUse, "parameter">[] {
 /** Returns the parameters of main.cf and the defaults, with their variables expanded. */
 export function expandMainCf(main: string, defaults: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
   const values = new Map([...Object.entries(defaults), ...parseMainCf(main)]);
-  return new Map([...values].map(([name, value]) => [name, expandKnownReferences(value, values, [name]).text]));
+  return new Map([...values.keys()].map((name) => [name, expandKnownParameter(name, values)]));
 }
 
 const typeAndPathPattern = /(?<=^|[\s,{!?:])(?:([a-z][a-z0-9]*):)?(\/[^\s,{}]+)/g;

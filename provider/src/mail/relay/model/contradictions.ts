@@ -2,15 +2,10 @@
 import { resolvePostfixPath, type MainValue } from "../../configuration/model/desiredFiles";
 import type { RelayInputs } from "./inputs";
 import type { Part } from "./parts";
-
-const itemsOf = (value: string): string =>
-  value
-    .split(/[\s,]+/)
-    .join(" ")
-    .trim();
+import { haveSameWords } from "../../configuration/model/syntax";
 
 const isSameValue = (given: MainValue, own: string): boolean =>
-  (typeof given === "string" || Array.isArray(given)) && itemsOf([given].flat().join(" ")) === itemsOf(own);
+  (typeof given === "string" || Array.isArray(given)) && haveSameWords([given].flat().join(" "), own);
 
 const pathOf = (name: string): string => resolvePostfixPath("/etc/postfix", name);
 

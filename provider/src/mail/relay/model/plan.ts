@@ -12,6 +12,7 @@ import { deriveExpectations } from "./expectations";
 import type { FileContents, GivenPostfix, MachineInputs, RelayInputs } from "./inputs";
 import { loginFiles } from "./logins";
 import { partsOf, type Part } from "./parts";
+import { splitList } from "../../configuration/model/syntax";
 
 export type Planned<Plan> = { readonly plan: Plan } | { readonly problems: readonly string[] };
 
@@ -62,11 +63,7 @@ function withItems(first: readonly string[], given: MainValue | undefined, last:
     .flat()
     .map(String)
     .filter((item) => item.trim() !== "");
-  const isNew = (item: string): boolean =>
-    !own
-      .join(" ")
-      .split(/[\s,]+/)
-      .includes(item);
+  const isNew = (item: string): boolean => !own.flatMap(splitList).includes(item);
   return [...first.filter(isNew), ...own, ...last.filter(isNew)].join(", ");
 }
 
