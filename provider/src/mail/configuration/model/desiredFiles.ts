@@ -8,7 +8,7 @@ import { findFixedHops, type RoutesOnNode } from "./fixedHops";
 import { editMainCfUndoably, editMasterCfUndoably } from "./formerSettings";
 import { editMainCf, parseMainCf, editMasterCf, parseMasterCf } from "./syntax";
 import { refusalTablePaths, refusalTables } from "./refusals";
-import { withoutTemporarySettings } from "./temporarySettings";
+import { withoutTemporarySettings } from "../../../pacemaker/marks/temporarySettings";
 import { builtTableExtensions, findTableTypes, type TableNode } from "./maps";
 import { normalizePem, textForPostfix } from "./declaredText";
 import { visitTextFiles, formatOfTableType } from "./textFormats";

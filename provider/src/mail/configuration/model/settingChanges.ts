@@ -2,8 +2,8 @@
 import { maskSecrets } from "../../../common/secretSet";
 import { collapseWhiteSpace, parseMainCf, parseMasterCf } from "./syntax";
 import { findHiddenParameters, isHiddenService } from "./secretSettings";
-import { withoutTemporarySettings } from "./temporarySettings";
 import type { Settings, Values } from "./expansion";
+import { withoutTemporarySettings } from "../../../pacemaker/marks/temporarySettings";
 
 export interface SettingTexts {
   readonly main: string;
