@@ -2,7 +2,7 @@
 import { adoptCib, mapDeclarations, allDeclarations, filterDeclarations, type AdoptedProgram } from ".";
 import { adoptCluster } from "./cluster";
 import { programHeader, type HeaderOptions } from "./header";
-import type { Declaration } from "./declaration";
+import { withInputs, type Declaration } from "./declaration";
 import { checkedServiceId, isHealthCheckDeclaration } from "./healthCheck";
 import { printProgram } from "./program";
 import { existsInCluster, selectObjects, findUnknownIds } from "./select";
@@ -159,7 +159,7 @@ async function withCrashReports(
   const dropIns = await listDropIns(node);
   return mapDeclarations(program, (declaration) =>
     isService(declaration) && dropIns.has(dropInPath(declaration.id, findSystemdUnitName(cib, declaration.id)!))
-      ? { ...declaration, inputs: { ...declaration.inputs, reportCrashes: true } }
+      ? withInputs(declaration, { reportCrashes: true })
       : declaration,
   );
 }
@@ -194,7 +194,7 @@ async function withoutClosedPorts(
   program: AdoptedProgram,
 ): Promise<AdoptedProgram> {
   const notListening = new Set<string>();
-  for (const { id, inputs } of program.sections.flatMap(({ declarations }) => declarations)) {
+  for (const { id, inputs } of allDeclarations(program)) {
     const ports = (inputs.listeningPorts ?? []) as number[];
     const members = (inputs.members ?? []) as string[];
     const requires = inputs.requires as string[] | undefined;
@@ -212,7 +212,7 @@ async function withoutClosedPorts(
   }
   return mapDeclarations(program, (declaration) =>
     notListening.has(declaration.id) && "listeningPorts" in declaration.inputs
-      ? { ...declaration, inputs: { ...declaration.inputs, listeningPorts: [] } }
+      ? withInputs(declaration, { listeningPorts: [] })
       : declaration,
   );
 }
@@ -229,13 +229,11 @@ function withRealUnits(
 ): AdoptedProgram | undefined {
   const needsRealUnit = (declaration: Declaration): boolean =>
     refused.has(urnOf(declaration)) && declaration.inputs.followWrapper === true;
-  if (!program.sections.some((declaration) => declaration.declarations.some(needsRealUnit))) return undefined;
+  if (!allDeclarations(program).some(needsRealUnit)) return undefined;
   return mapDeclarations(program, (declaration) => {
     const agent = cib.primitives.get(declaration.id)?.agent ?? "";
     const unit = shortAgentName(agent).replace(/^systemd:/, "");
-    return needsRealUnit(declaration)
-      ? { ...declaration, inputs: { ...declaration.inputs, unit, followWrapper: false } }
-      : declaration;
+    return needsRealUnit(declaration) ? withInputs(declaration, { unit, followWrapper: false }) : declaration;
   });
 }
 
@@ -277,18 +275,16 @@ async function verifyByDryRun(
 const urnOf = ({ kind, id }: { kind: string; id: string }): string => `${kind} ${id}`;
 
 /** Returns a create operation for each declaration, as the input of a dry run. */
-function toCreateOperations({ sections }: AdoptedProgram): Operation[] {
-  return sections
-    .flatMap(({ declarations }) => declarations)
-    .map((declaration) => ({
-      urn: urnOf(declaration),
-      name: declaration.id,
-      type: resourceTypes.get(declaration.kind)!,
-      verb: "create",
-      inputs: resourceTypes.get(declaration.kind)!.normalize({ ...declaration.inputs, resourceId: declaration.id }),
-      isReplacement: false,
-      after: [],
-    }));
+function toCreateOperations(program: AdoptedProgram): Operation[] {
+  return allDeclarations(program).map((declaration) => ({
+    urn: urnOf(declaration),
+    name: declaration.id,
+    type: resourceTypes.get(declaration.kind)!,
+    verb: "create",
+    inputs: resourceTypes.get(declaration.kind)!.normalize({ ...declaration.inputs, resourceId: declaration.id }),
+    isReplacement: false,
+    after: [],
+  }));
 }
 
 /** Returns a message for each way in which the dry run changed the cluster, or would start a resource. */

@@ -1,17 +1,11 @@
 /** Recognizes the services that a Postfix in cold standby requires on every node: the clones that its group needs. */
 import type { Cib } from "../../pacemaker/model/cib";
-import {
-  desiredCloneBindings,
-  findRequiredServices,
-  hotStandbyCloneId,
-  matchesStandbyConstraint,
-  type StandbyConstraint,
-} from "../../pacemaker/model/hotStandby";
+import { desiredCloneBindings, findRequiredServices, hotStandbyCloneId } from "../../pacemaker/model/hotStandby";
 import { indexById } from "../../pacemaker/model/lookup";
 import { findPostfixStacks } from "../../mail/model/stacks";
 import { isDeclaration, type ConvertedObject, type Declaration } from "./declaration";
 import { fitDeclaration } from "./fit";
-import { asRequiredService, type MergedObjects } from "./hotStack";
+import { asRequiredService, standbyConstraintTest, type MergedObjects } from "./hotStack";
 import type { AgentActions } from "./operations";
 import { trailingServices } from "./requiredServices";
 
@@ -30,9 +24,7 @@ export function findEveryNodeGroups(
 ): MergedObjects[] {
   const declarationsById = indexById(resources.filter(isDeclaration));
   const declarationOf = (id: string): Declaration | undefined => declarationsById([id])[0];
-  const constraintsById = indexById(cib.constraints);
-  const isInCib = (binding: StandbyConstraint): boolean =>
-    constraintsById([binding.id]).some((constraint) => matchesStandbyConstraint(constraint, binding));
+  const isInCib = standbyConstraintTest(cib);
   const declaredIds = new Set(takenIds);
   return findPostfixStacks(cib).flatMap(({ service }) => {
     const group = declarationOf(service.group ?? "");

@@ -13,7 +13,7 @@ import { healthCheckOperations, keepsGateAtLevel, testsAtLevel } from "../../pac
 import type { Lookup } from "../../pacemaker/model/lookup";
 import { hotStandbyCloneId } from "../../pacemaker/model/hotStandby";
 import { findAgentObjects } from "./agentObjects";
-import type { Declaration, Inputs } from "./declaration";
+import { withInputs, type Declaration, type Inputs } from "./declaration";
 import { omit } from "./spelling";
 
 export interface AdoptedHealthCheck {
@@ -123,7 +123,7 @@ export function createHealthCheckAdjuster(
   const checkedServiceIds = new Set(declarations.filter(isHealthCheckDeclaration).map(checkedServiceId));
   return (declaration) => {
     if (declaration.kind === "systemdResource" && checkedServiceIds.has(declaration.id))
-      return { ...declaration, inputs: { ...declaration.inputs, reportCrashes: true } };
+      return withInputs(declaration, { reportCrashes: true });
     if (!isAgentDeclaration(declaration) || declaration.inputs.operations === undefined) return declaration;
     const operations = Object.entries(declaration.inputs.operations as Record<string, Inputs>).map(
       ([name, operation]) => [
@@ -131,7 +131,7 @@ export function createHealthCheckAdjuster(
         name !== "monitor" && operation.timeout === advisedTimeout ? omit(operation, "timeout") : operation,
       ],
     );
-    return { ...declaration, inputs: { ...declaration.inputs, operations: Object.fromEntries(operations) } };
+    return withInputs(declaration, { operations: Object.fromEntries(operations) });
   };
 }
 

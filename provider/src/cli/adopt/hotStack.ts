@@ -41,9 +41,7 @@ export interface MergedObjects {
  * Each is declared as an address, a service and a hot-standby ResourceGroup, although the CIB has no such group.
  */
 export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjects[] {
-  const constraintsById = indexById(cib.constraints);
-  const isInCib = (binding: StandbyConstraint): boolean =>
-    constraintsById([binding.id]).some((constraint) => matchesStandbyConstraint(constraint, binding));
+  const isInCib = standbyConstraintTest(cib);
   /** A service that several stacks require can be declared by only one of them. */
   const declaredIds = new Set<string>();
   return [...cib.clones.values()].flatMap((cloneResource) => {
@@ -109,6 +107,12 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjec
       },
     ];
   });
+}
+
+/** Returns a function that tells whether the CIB has a constraint as a stack would declare it. */
+export function standbyConstraintTest(cib: Cib): (binding: StandbyConstraint) => boolean {
+  const constraintsById = indexById(cib.constraints);
+  return (binding) => constraintsById([binding.id]).some((constraint) => matchesStandbyConstraint(constraint, binding));
 }
 
 /** Only the order of a gate tells which of the other addresses that follow the service are members of its stack. */

@@ -3,7 +3,7 @@ import { clonedPrimitives, type Cib, type Constraint, type Reference } from "../
 import { isPackageAgent } from "../../pacemaker/model/healthCheck";
 import { indexBy, indexById } from "../../pacemaker/model/lookup";
 import { hotStandbyCloneId } from "../../pacemaker/model/hotStandby";
-import type { AdoptedProgram } from "./index";
+import { allDeclarations, filterDeclarations, type AdoptedProgram } from "./index";
 import type { Declaration, Undeclared } from "./declaration";
 import { matchesResourcePattern } from "../../pacemaker/model/references";
 
@@ -22,11 +22,8 @@ export function selectableNames(object: Declaration | Undeclared): readonly stri
 }
 
 /** Returns the ids that match no object of the program, declared or undeclared. */
-export function findUnknownIds({ sections, undeclared }: AdoptedProgram, ids: readonly string[]): string[] {
-  const known = new Set([
-    ...sections.flatMap(({ declarations }) => declarations.flatMap(selectableNames)),
-    ...undeclared.flatMap(selectableNames),
-  ]);
+export function findUnknownIds(program: AdoptedProgram, ids: readonly string[]): string[] {
+  const known = new Set([...allDeclarations(program), ...program.undeclared].flatMap(selectableNames));
   return ids.filter((id) => !known.has(id));
 }
 
@@ -43,13 +40,8 @@ export function existsInCluster(cib: Cib, id: string): boolean {
  * that an SmtpStack has given them. A constraint or fencing level is kept if it refers to selected resources only. An undeclarable constraint is
  * listed if it refers to any selected resource, because no other program will declare it.
  */
-export function selectObjects(
-  cib: Cib,
-  { sections, undeclared }: AdoptedProgram,
-  ids: readonly string[],
-): AdoptedProgram {
-  const clonedStacks = sections
-    .flatMap(({ declarations }) => declarations)
+export function selectObjects(cib: Cib, program: AdoptedProgram, ids: readonly string[]): AdoptedProgram {
+  const clonedStacks = allDeclarations(program)
     .filter(({ kind, inputs }) => kind === "resourceGroup" && (inputs.standby ?? inputs.everyNode))
     .map((group) => [...selectableNames(group), ...(group.inputs.members as string[])]);
   const clonedStacksById = indexBy(clonedStacks, (stackIds) => stackIds);
@@ -69,8 +61,8 @@ export function selectObjects(
     return referencedIds.length > 0 && referencedIds.every(isSelected);
   };
   return {
-    sections: sections.map(({ title, declarations }) => ({ title, declarations: declarations.filter(shouldKeep) })),
-    undeclared: undeclared.filter((object) =>
+    ...filterDeclarations(program, shouldKeep),
+    undeclared: program.undeclared.filter((object) =>
       [...selectableNames(object), ...constrainedResources(cib, object.id)].some(isSelected),
     ),
   };

@@ -14,6 +14,7 @@ import {
 } from "../../pacemaker/model/stackAgents";
 import { findAgentObjects } from "./agentObjects";
 import type { Declaration, Inputs } from "./declaration";
+import { isFromOneTo } from "../../mail/stack/inputChecks";
 
 export interface AdoptedAgents {
   /** `gracePeriod` and `autoDrain`, as far as they differ from the defaults. */
@@ -47,8 +48,7 @@ export function asStackAgents(owner: AgentsOwner, lookUpById: Lookup<Declaration
   const options = (primitive?.inputs.options ?? {}) as { seconds?: number; ports?: string | number };
   const seconds = options.seconds ?? 0;
   const ports = String(options.ports).split(",").map(Number);
-  const isValid = Number.isInteger(seconds) && seconds >= 1 && seconds <= maxGraceSeconds;
-  const grace = isValid ? findAll(graceObjects(owner, seconds, ports)) : undefined;
+  const grace = isFromOneTo(maxGraceSeconds, seconds) ? findAll(graceObjects(owner, seconds, ports)) : undefined;
   return {
     inputs: { ...(grace && { gracePeriod: `${seconds}s` }), ...(!drain && !isHot && { autoDrain: false }) },
     ...(grace && { ports }),

@@ -182,75 +182,70 @@ function otherResourceId(placement: Placement | undefined): string | undefined {
   return (withResource ?? first) as string | undefined;
 }
 
+const placementsByClass: Readonly<Record<string, (id: string, inputs: Inputs) => Placement>> = {
+  LocationConstraint: locationPlacement,
+  ColocationConstraint: colocationPlacement,
+  OrderConstraint: orderPlacement,
+};
+
 /**
  * Returns the input value on resource `id` that would create exactly this constraint, or undefined if there is none.
  */
 function toPlacement(id: string, { className, name, inputs, left }: Statement): Placement | undefined {
-  const candidates = [
-    ...(className === "LocationConstraint" ? locationPlacements(id, inputs) : []),
-    ...(className === "ColocationConstraint" ? colocationPlacements(id, inputs) : []),
-    ...(className === "OrderConstraint" ? orderPlacements(id, inputs) : []),
-  ];
-  return left.length > 0
-    ? undefined
-    : candidates.find((candidate) => candidate.id === name && isDeepStrictEqual(candidate.inputs, inputs));
+  const convert = placementsByClass[className];
+  const candidate = left.length === 0 ? convert?.(id, inputs) : undefined;
+  return candidate?.id === name && isDeepStrictEqual(candidate.inputs, inputs) ? candidate : undefined;
 }
 
 /** Returns the `prefers` or `avoids` value for a location constraint. A negative score means `avoids`. */
-function locationPlacements(id: string, { node, score = "INFINITY" }: Inputs): Placement[] {
+function locationPlacement(id: string, { node, score = "INFINITY" }: Inputs): Placement {
   const scoreText = String(score);
   const magnitude = scoreText.replace(/^-/, "");
   const input = scoreText === magnitude ? "prefers" : "avoids";
-  return [
-    {
-      input,
-      target: String(node),
-      value: magnitude === "INFINITY" ? node : { node, score: Number(magnitude) },
-      id: `location-${id}-${String(node)}-${scoreText}`,
-      inputs: { resource: id, node, ...(scoreText === "INFINITY" ? {} : { score }) },
-    },
-  ];
+  return {
+    input,
+    target: String(node),
+    value: magnitude === "INFINITY" ? node : { node, score: Number(magnitude) },
+    id: `location-${id}-${String(node)}-${scoreText}`,
+    inputs: { resource: id, node, ...(scoreText === "INFINITY" ? {} : { score }) },
+  };
 }
 
 /** Returns the `with` value for a colocation constraint. */
-function colocationPlacements(
+function colocationPlacement(
   id: string,
   { withResource, score = "INFINITY", withResourceRole: role }: Inputs,
-): Placement[] {
+): Placement {
   const options = { ...(score === "INFINITY" ? {} : { score }), ...(role === undefined ? {} : { role }) };
-  return [
-    {
-      input: "with",
-      target: String(withResource),
-      value: placementValue(withResource, options),
-      id: `colocation-${id}-${String(withResource)}-${String(score)}`,
-      inputs: {
-        resource: id,
-        withResource,
-        ...(score === "INFINITY" ? {} : { score }),
-        ...(role === undefined ? {} : { withResourceRole: role }),
-      },
+  return {
+    input: "with",
+    target: String(withResource),
+    value: placementValue(withResource, options),
+    id: `colocation-${id}-${String(withResource)}-${String(score)}`,
+    inputs: {
+      resource: id,
+      withResource,
+      ...(score === "INFINITY" ? {} : { score }),
+      ...(role === undefined ? {} : { withResourceRole: role }),
     },
-  ];
+  };
 }
 
 /** Returns the `after` value for an order constraint. */
-function orderPlacements(id: string, { first, firstAction: action, kind }: Inputs): Placement[] {
+function orderPlacement(id: string, { first, firstAction: action, kind }: Inputs): Placement {
   const options = { ...(action === undefined ? {} : { action }), ...(kind === undefined ? {} : { kind }) };
-  return [
-    {
-      input: "after",
-      target: String(first),
-      value: placementValue(first, options),
-      id: `order-${String(first)}-${id}-${String(kind ?? "mandatory")}`,
-      inputs: {
-        first,
-        then: id,
-        ...(action === undefined ? {} : { firstAction: action, thenAction: "start" }),
-        ...(kind === undefined ? {} : { kind }),
-      },
+  return {
+    input: "after",
+    target: String(first),
+    value: placementValue(first, options),
+    id: `order-${String(first)}-${id}-${String(kind ?? "mandatory")}`,
+    inputs: {
+      first,
+      then: id,
+      ...(action === undefined ? {} : { firstAction: action, thenAction: "start" }),
+      ...(kind === undefined ? {} : { kind }),
     },
-  ];
+  };
 }
 
 /** Returns the short form of a `with` or `after` value, just the resource, unless there are options. */

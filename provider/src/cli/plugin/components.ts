@@ -5,11 +5,12 @@ import { inputError } from "../../engine/sdk/errorWithoutStack";
 import { MailRelay } from "../../mail/relay/mailRelay";
 import type { MailRelayArgs } from "../../mail/relay/relayArgs";
 import { SmtpStack } from "../../mail/stack/smtpStack";
-import type { HealthCheckArgs, SmtpStackArgs } from "../../mail/stack/stackArgs";
+import type { SmtpStackArgs } from "../../mail/stack/stackArgs";
 import { spoolFields } from "../../mail/stack/spool";
 import { configuredConnection } from "./configuration";
 import { schema } from "./schema";
 import type { PluginConfig } from "./service";
+import { healthCheckFields } from "../../mail/stack/healthCheck";
 
 /** Returns the names of the fields of an input. The call does not compile if one is missing. */
 const fieldsOf = <Input>(fields: Record<keyof NonNullable<Input>, true>): string[] => Object.keys(fields);
@@ -24,14 +25,6 @@ const postfixFields = fieldsOf<SmtpStackArgs["postfix"]>({
   expect: true,
   accept: true,
   undoRemoved: true,
-});
-const healthCheckFields = fieldsOf<HealthCheckArgs>({
-  interval: true,
-  timeout: true,
-  failures: true,
-  port: true,
-  acceptsMail: true,
-  network: true,
 });
 
 /**

@@ -29,7 +29,7 @@ export function markSecrets<Value>(
   return Object.fromEntries(marked) as Value;
 }
 
-function isOutputOrPromise(value: unknown): boolean {
+export function isOutputOrPromise(value: unknown): boolean {
   return pulumi.Output.isInstance(value) || value instanceof Promise;
 }
 

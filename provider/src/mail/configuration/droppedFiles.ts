@@ -4,7 +4,7 @@ import { deleteFilesOnAllNodes } from "../../engine/files/delete";
 import type { FilesNode } from "../../engine/files/inspect";
 import { postfixFilePaths } from "./model/desiredFiles";
 import { findDroppedFiles } from "./model/formerSettings";
-import { builtTableExtensions } from "./model/maps";
+import { withBuiltPaths } from "./model/maps";
 import { findTableUses } from "./model/tableUses";
 import { findForeignFiles } from "../../resources/files/foreignContent";
 import type { DeclaredFiles } from "../../resources/files/rolloutPlan";
@@ -37,9 +37,7 @@ export async function deleteDroppedFiles(
   const declared = wanted(nodes[0]!);
   const inUse = [...declared.files.map(({ path }) => path), ...declared.builds.map(({ makes }) => makes)];
   await deleteFilesOnAllNodes(session, resource, {
-    paths: sources
-      .flatMap((path) => [path, ...builtTableExtensions.map((extension) => path + extension)])
-      .filter((path) => !inUse.includes(path)),
+    paths: sources.flatMap(withBuiltPaths).filter((path) => !inUse.includes(path)),
     folders: [],
     activate: [],
     // A node that is down keeps its records until its own rollout.

@@ -32,6 +32,8 @@ import {
   emptyMynetworksOption,
   ensurePostfixRunningCommand,
   defaultPostfixInstance,
+  instanceOfUnit,
+  configFolderOfUnit,
 } from "../model/instance";
 import {
   mainParametersForNode,
@@ -98,25 +100,16 @@ const schema = inputsOf<PostfixConfigurationArgs>()({
 })
   // `normalize` sets this input, so that a release which adds other settings updates the resource.
   .extend({ addedSettings: z.string().optional() })
-  .superRefine((inputs, context) =>
-    checkDuplicateFiles(postfixConfigFolder(instanceOfUnit(inputs.unit)), inputs, context),
-  );
+  .superRefine((inputs, context) => checkDuplicateFiles(configFolderOfUnit(inputs.unit), inputs, context));
 
 type Inputs = z.output<typeof schema>;
-
-/**
- * Returns the Postfix instance of a systemd unit. A unit that is not named like a Postfix unit uses the default
- * instance.
- */
-const instanceOfUnit = (unit: string | undefined): string =>
-  postfixInstanceOfUnit(unit ?? "postfix") ?? defaultPostfixInstance;
 
 /** Whether the unit belongs to an instance other than the default one. A unit that is still unknown counts as such. */
 const isSecondaryInstance = (unit: unknown): boolean =>
   typeof unit === "string" ? instanceOfUnit(unit) !== defaultPostfixInstance : unit !== undefined;
 
 function normalizeMaps(inputs: Properties): unknown {
-  const folder = postfixConfigFolder(instanceOfUnit(typeof inputs.unit === "string" ? inputs.unit : undefined));
+  const folder = configFolderOfUnit(inputs.unit);
   return withDeclaredModes(
     withTableDigests(folder, inputs, (value) => value !== unknownValue),
     mapDefaults,
@@ -133,7 +126,7 @@ export const postfixConfiguration: ResourceType = define<PostfixConfigurationOut
   name: "postfixConfiguration",
   schema,
   hasCibId: false,
-  configuredPostfix: (inputs) => postfixInstanceOfUnit(String(inputs.unit)) ?? defaultPostfixInstance,
+  configuredPostfix: (inputs) => instanceOfUnit(inputs.unit),
   isUsedByCluster: (cib, inputs) => hasPostfixOfUnit(cib, inputs.unit),
   normalize: ({ maps, files, unit: unitName, ...inputs }) => ({
     ...inputs,
@@ -226,7 +219,7 @@ function declareChange(session: ClusterSession, inputs: Inputs, previous?: Input
   if (!previous || !isCertificateOnly()) return declareFiles(session, inputs, previous);
   const current = { ...inputs, addedSettings: previous.addedSettings };
   const before = declareFiles(session, { ...current, tls: previous.tls });
-  return onlyCertificate(postfixConfigFolder(instanceOfUnit(inputs.unit)), declareFiles(session, current), before);
+  return onlyCertificate(configFolderOfUnit(inputs.unit), declareFiles(session, current), before);
 }
 
 function declareFiles(session: ClusterSession, inputs: Inputs, previous?: Inputs): DeclaredFiles {
@@ -374,16 +367,15 @@ function serverExpectation(
 /** Throws unless every node has the Postfix instance, with the configuration folder that the files are written to. */
 function assertInstanceExists(resource: string, instance: string, nodes: readonly FilesNode[]): void {
   const folder = postfixConfigFolder(instance);
-  const folders = nodes.map(({ node, inspection: looked }) => {
-    const [report] = looked.reports;
-    const actualFolder = report?.code === 0 ? lastValueLine(report.words) : undefined;
-    return { node, has: actualFolder };
+  const folders = nodes.map(({ node, inspection }) => {
+    const [report] = inspection.reports;
+    return { node, has: report?.code === 0 ? lastValueLine(report.words) : undefined };
   });
-  const missing = folders.filter(({ has: actualFolder }) => actualFolder === undefined);
+  const missing = folders.filter(({ has }) => has === undefined);
   // A missing default instance means that Postfix is not installed, which `parseNodePostfix` reports.
   if (missing.length > 0 && instance !== defaultPostfixInstance)
     throw missingPostfixInstanceError(resource, instance, missing.map(({ node }) => node).sort());
-  const mismatch = folders.find(({ has: actualFolder }) => actualFolder !== undefined && actualFolder !== folder);
+  const mismatch = folders.find(({ has }) => has !== undefined && has !== folder);
   if (mismatch)
     throw refusedChange(
       `${resource}: the selected Postfix instance on ${mismatch.node} uses ${mismatch.has}, not ${folder}, where ` +
@@ -472,22 +464,19 @@ function planActivation(
     };
   // After an interrupted rollout, main.cf may already be new while Postfix still runs with the old values.
   const wasInterrupted = serviceNodes.length === 1 && isUnfinished;
-  const needsClusterRestart =
+  const needsRestart = (isPending: boolean): boolean =>
     newParameters !== undefined &&
-    (wasInterrupted || outputWithoutWarnings(oldParameters) !== outputWithoutWarnings(newParameters));
+    (isPending || outputWithoutWarnings(oldParameters) !== outputWithoutWarnings(newParameters));
   const serviceRunsHere = serviceNodes.includes(target.node);
   const runningUnit = unitReport?.words.trim() ?? "";
   const isOutsideCluster = isBeingTakenOver || (service === undefined && !isManagedByPacemaker(instance, target));
-  const needsUnitRestart =
-    newParameters !== undefined &&
-    (isUnfinished || outputWithoutWarnings(oldParameters) !== outputWithoutWarnings(newParameters));
-  if (isOutsideCluster && needsUnitRestart && runningUnit !== "" && status?.code === 0)
+  if (isOutsideCluster && needsRestart(isUnfinished) && runningUnit !== "" && status?.code === 0)
     return {
       argv: [restartCommand(instance, runningUnit)],
       isRestart: true,
       onReturn: [ensurePostfixRunningCommand(instance, runningUnit)],
     };
-  if (service === undefined || !needsClusterRestart || !serviceRunsHere || status?.code !== 0)
+  if (service === undefined || !needsRestart(wasInterrupted) || !serviceRunsHere || status?.code !== 0)
     return {
       argv: [reloadCommand(instance, service === undefined || serviceRunsHere, session.connection)],
       ...(isOutsideCluster && runningUnit !== ""

@@ -2,16 +2,13 @@
 import { holdsUnknown } from "../../engine/lifecycle/schema";
 import { isProperties, type Properties } from "../../engine/manifest/inputs";
 import { postfixFilePaths, resolvePostfixPath } from "./model/desiredFiles";
-import { defaultPostfixInstance, postfixConfigFolder, postfixInstanceOfUnit } from "../model/instance";
+import { configFolderOfUnit } from "../model/instance";
 import { describeKeptFiles, type FindLeftovers } from "../../resources/files/leftovers";
 
 /** The declared values by name, or undefined if the names are unknown or hidden. */
 type Entries = Properties | undefined;
 
 const entriesOf = (input: unknown = {}): Entries => (isProperties(input) ? input : undefined);
-
-const folderOf = ({ unit }: Properties): string =>
-  postfixConfigFolder(postfixInstanceOfUnit(String(unit)) ?? defaultPostfixInstance);
 
 function parametersOf({ main, tls }: Properties): Entries {
   const declared = entriesOf(main);
@@ -21,7 +18,7 @@ function parametersOf({ main, tls }: Properties): Entries {
 const servicesOf = ({ master }: Properties): Entries => entriesOf(master);
 
 function filesOf(inputs: Properties): Entries {
-  const [folder, maps, files] = [folderOf(inputs), entriesOf(inputs.maps), entriesOf(inputs.files)];
+  const [folder, maps, files] = [configFolderOfUnit(inputs.unit), entriesOf(inputs.maps), entriesOf(inputs.files)];
   if (!maps || !files) return undefined;
   const { key, cert } = postfixFilePaths(folder);
   const names = [...Object.keys({ ...maps, ...files }), ...(inputs.tls === undefined ? [] : [key, cert])];
@@ -41,8 +38,8 @@ const asNulls = (names: readonly string[]): string =>
   `{ ${names.map((name) => `${/^[a-z_]\w*$/i.test(name) ? name : JSON.stringify(name)}: null`).join(", ")} }`;
 
 export const findPostfixLeftovers: FindLeftovers = (previous, declared) => {
-  const folder = folderOf(previous);
-  const sameInstance = declared.filter((one) => holdsUnknown(one.unit) || folderOf(one) === folder);
+  const folder = configFolderOfUnit(previous.unit);
+  const sameInstance = declared.filter((one) => holdsUnknown(one.unit) || configFolderOfUnit(one.unit) === folder);
   const parameters = findDropped(parametersOf(previous), sameInstance.map(parametersOf));
   const services = findDropped(servicesOf(previous), sameInstance.map(servicesOf));
   const { main, master } = postfixFilePaths(folder);

@@ -12,7 +12,7 @@ import {
   planDeclaredAdditions,
   type DeclaredPostfix,
 } from "./model/desiredFiles";
-import { defaultPostfixInstance, postfixConfigFolder, postfixInstanceOfUnit } from "../model/instance";
+import { postfixConfigFolder, configFolderOfUnit } from "../model/instance";
 import { joinServiceFields } from "./model/syntax";
 import type { PerNodeValues, PlannedSettings, PostfixSetup } from "../comparison/model/sync";
 import { comparedNodes, readPostfixSetups, type NodeSetups } from "../comparison/configDifferences";
@@ -53,9 +53,7 @@ function findDeclarations(
   ];
   const inputsOf = (type: string): Properties[] =>
     declarations.filter((one) => one.type === type).map(({ inputs }) => inputs);
-  const ofInstance = inputsOf("postfixConfiguration").filter(
-    ({ unit }) => postfixConfigFolder(postfixInstanceOfUnit(String(unit)) ?? defaultPostfixInstance) === folder,
-  );
+  const ofInstance = inputsOf("postfixConfiguration").filter(({ unit }) => configFolderOfUnit(unit) === folder);
   const synchronized = inputsOf("synchronizedFiles").map(({ files }) => ({ files }));
   const all = [...ofInstance, ...synchronized].map(
     ({ main = {}, master = {}, maps = {}, files = {}, tls }: Properties) =>

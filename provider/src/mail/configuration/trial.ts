@@ -32,48 +32,28 @@ const harms: Readonly<Record<string, string>> = {
 function describeFinding({ kind, subject }: TrialFinding): string {
   const server = serverDescriptions[subject] ?? subject;
   if (kind in harms) return `${harms[kind]} (${subject})`;
-  switch (kind) {
-    case "broken-expectation":
-      return `an expectation is broken: ${subject}`;
-    case "awaited-expectation":
-      return `an expectation is broken now, and will be tried again during the update: ${subject}`;
-    case "untried-expectation":
-      return `an expectation was not tried, because the trial reaches no database: ${subject}`;
-    case "awaited-hop":
-      return `${harms["unprepared-hop"]}. The update refuses the change unless the login works by then`;
-    case "fails":
-      return `${subject} fails in a trial of the new configuration`;
-    case "new-start":
-      return `${subject} would no longer start`;
-    case "start":
-      return `${subject} does not start in a trial, with the present files either`;
-    case "awaited":
-      return `${subject} needs a file that a SynchronizedFiles resource of the program installs, and will be tested again during the update`;
-    case "worse":
-      return `${subject} fails an SMTP test that passed before the change`;
-    case "unwell":
-      return `${subject} does not work, but it is new or was already failing before the change`;
-    case "no-sandbox":
-      return "the new configuration was not tested, because Linux namespaces are not permitted";
-    case "incomplete":
-      return "the trial of the new configuration could not be completed";
-    case "new-transport":
-      return `${subject} names a transport that does not exist, so Postfix would defer its mail`;
-    case "transport":
-      return `${subject} names a transport that does not exist, as before the change, so Postfix defers its mail`;
-    case "removed-filter":
-      return `${subject} is the transport of a content filter that mail must still pass, so Postfix would defer that mail`;
-    case "new-jail":
-      return `${subject} would resolve no names, because nothing fills its chroot jail`;
-    case "jail":
-      return `${subject} resolves no names, as before the change, because nothing fills its chroot jail`;
-    case "new-server":
-      return `the change makes Postfix depend on ${server} that it cannot reach`;
-    case "awaited-server":
-      return `the change makes Postfix depend on ${server} that it cannot reach now. The update refuses the change unless it can by then. ${requiresAdvice}`;
-    default:
-      return `Postfix depends on ${server} that is not responding, and may refuse mail until it responds`;
-  }
+  const byKind: Readonly<Record<string, string>> = {
+    "broken-expectation": `an expectation is broken: ${subject}`,
+    "awaited-expectation": `an expectation is broken now, and will be tried again during the update: ${subject}`,
+    "untried-expectation": `an expectation was not tried, because the trial reaches no database: ${subject}`,
+    "awaited-hop": `${harms["unprepared-hop"]}. The update refuses the change unless the login works by then`,
+    fails: `${subject} fails in a trial of the new configuration`,
+    "new-start": `${subject} would no longer start`,
+    start: `${subject} does not start in a trial, with the present files either`,
+    awaited: `${subject} needs a file that a SynchronizedFiles resource of the program installs, and will be tested again during the update`,
+    worse: `${subject} fails an SMTP test that passed before the change`,
+    unwell: `${subject} does not work, but it is new or was already failing before the change`,
+    "no-sandbox": "the new configuration was not tested, because Linux namespaces are not permitted",
+    incomplete: "the trial of the new configuration could not be completed",
+    "new-transport": `${subject} names a transport that does not exist, so Postfix would defer its mail`,
+    transport: `${subject} names a transport that does not exist, as before the change, so Postfix defers its mail`,
+    "removed-filter": `${subject} is the transport of a content filter that mail must still pass, so Postfix would defer that mail`,
+    "new-jail": `${subject} would resolve no names, because nothing fills its chroot jail`,
+    jail: `${subject} resolves no names, as before the change, because nothing fills its chroot jail`,
+    "new-server": `the change makes Postfix depend on ${server} that it cannot reach`,
+    "awaited-server": `the change makes Postfix depend on ${server} that it cannot reach now. The update refuses the change unless it can by then. ${requiresAdvice}`,
+  };
+  return byKind[kind] ?? `Postfix depends on ${server} that is not responding, and may refuse mail until it responds`;
 }
 
 function remedyFor(findings: readonly TrialFinding[]): string {

@@ -28,6 +28,11 @@ export function postfixConfigFolder(instance: string): string {
   return instance === defaultPostfixInstance ? "/etc/postfix" : `/etc/postfix-${shortInstanceName(instance)}`;
 }
 
+/** Returns the instance that the input `unit` selects. Anything but the name of a Postfix unit selects the default one. */
+export const instanceOfUnit = (unit: unknown): string => postfixInstanceOfUnit(String(unit)) ?? defaultPostfixInstance;
+
+export const configFolderOfUnit = (unit: unknown): string => postfixConfigFolder(instanceOfUnit(unit));
+
 /** The reverse of `postfixConfigFolder`. The name is spelled as postmulti does. */
 export const instanceOfConfigFolder = (folder: string): string =>
   /^\/etc\/(postfix-.+)$/.exec(folder)?.[1] ?? defaultPostfixInstance;

@@ -9,6 +9,7 @@ import type { ConnectionArgs } from "../../engine/sdk/connection";
 import type { PostfixArgs } from "../configuration/postfixConfiguration";
 import { inputError } from "../../engine/sdk/errorWithoutStack";
 import type { MailRelayArgs } from "./relayArgs";
+import { isOutputOrPromise } from "../../engine/sdk/secrets";
 
 /** Neither plan is marked as a secret, although the tables and files of `mail` have secrets. */
 export interface RelayPlans {
@@ -35,17 +36,15 @@ const mostProblems = 10;
 
 const outputOf = (input: unknown): pulumi.Output<unknown> => pulumi.output(input as object);
 
-const isEventual = (input: unknown): boolean => pulumi.Output.isInstance(input) || input instanceof Promise;
-
 /** Returns a field of an input. It stays plain, and so keeps the secrets within it apart, if the input is plain. */
 function fieldOf(input: unknown, name: string): unknown {
   const of = (value: unknown): unknown => (value as Record<string, unknown> | undefined)?.[name];
-  return isEventual(input) ? outputOf(input).apply(of) : of(input);
+  return isOutputOrPromise(input) ? outputOf(input).apply(of) : of(input);
 }
 
 /** Returns the object with further fields, and keeps it plain if it is. */
 const withFields = (input: unknown, fields: object): unknown =>
-  isEventual(input)
+  isOutputOrPromise(input)
     ? outputOf(input).apply((value) => ({ ...(value as object), ...fields }))
     : { ...(input as object), ...fields };
 

@@ -1,5 +1,5 @@
 /** Validates the `autoDrain` input of an SmtpStack, and declares the resources that implement it. */
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 import { packageAgent } from "../../pacemaker/model/healthCheck";
 import { networkAgents } from "../../pacemaker/model/networkMembers";
 import { drainInputs, drainMeta } from "../../pacemaker/model/stackAgents";
@@ -11,13 +11,13 @@ import { filelessAgents } from "../queues/model/drainHandicaps";
 import { deriveFromReferences } from "../../engine/sdk/reference";
 import { declareClonedAgent, identifyTask, type AgentOwner } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
-import { withoutStackTrace } from "../../engine/sdk/errorWithoutStack";
+import { inputError } from "../../engine/sdk/errorWithoutStack";
 import { networkMemberIds } from "./members";
 import type { StackContext } from "./stackContext";
 import type { RequiredServiceArgs, SmtpStackArgs } from "./stackArgs";
+import { assertPlainSwitch } from "./inputChecks";
 
-const refusal = (name: string, problem: string): Error =>
-  withoutStackTrace(new pulumi.RunError(`${name}: autoDrain ${problem}.`));
+const refusal = (name: string, problem: string): Error => inputError(`${name}: autoDrain ${problem}.`);
 
 function chooseAmong(
   required: readonly RequiredServiceArgs[],
@@ -44,8 +44,7 @@ export function findDrainObstacle(
 
 /** @throws RunError if the input is invalid, or asks for a drain that could not run the required services. */
 export function validateAutoDrain(name: string, args: SmtpStackArgs, required: readonly RequiredServiceArgs[]): void {
-  if (typeof (args.autoDrain ?? true) !== "boolean")
-    throw refusal(name, "must be true or false, and cannot be an Output");
+  assertPlainSwitch(name, "autoDrain", args.autoDrain);
   const obstacle = args.autoDrain && args.standby !== "hot" && findDrainObstacle(undefined, required);
   if (obstacle) throw refusal(name, `${obstacle}, or remove autoDrain`);
 }

@@ -5,10 +5,11 @@ import { findDrainObstacle } from "./autoDrain";
 import { findCheckObstacle, isCheckRequested } from "./healthCheck";
 import type { RequiredServiceArgs, SmtpStackArgs } from "./stackArgs";
 import type { Features } from "./stackContext";
+import { isOutputOrPromise } from "../../engine/sdk/secrets";
 
 /** Returns the input if it is a plain value, and undefined if it is an Output or a Promise. */
 const ifPlain = <Value>(input: pulumi.Input<Value>): Value | undefined =>
-  pulumi.Output.isInstance(input) || input instanceof Promise ? undefined : input;
+  isOutputOrPromise(input) ? undefined : (input as Value);
 
 /** Returns the inputs with the one that `waitForQuorum: false` implies. */
 export function withImpliedStandby(args: SmtpStackArgs): SmtpStackArgs {

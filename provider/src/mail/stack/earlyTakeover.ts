@@ -4,12 +4,12 @@ import { quorumOnly } from "../../pacemaker/model/earlyTakeover";
 import { inputError } from "../../engine/sdk/errorWithoutStack";
 import { findNetworkTestSwitch } from "./networkTest";
 import type { SmtpStackArgs } from "./stackArgs";
+import { assertPlainSwitch } from "./inputChecks";
 
 /** @throws RunError if the input is invalid, or if the stack needs the wait. */
 export function validateWaitForFencing(name: string, args: SmtpStackArgs): void {
   const { waitForFencing, spool } = args;
-  if (typeof (waitForFencing ?? true) !== "boolean")
-    throw inputError(`${name}: waitForFencing must be true or false, and cannot be an Output.`);
+  assertPlainSwitch(name, "waitForFencing", waitForFencing);
   if (waitForFencing !== false) return;
   if (spool !== undefined)
     throw inputError(

@@ -15,11 +15,11 @@ import { findNetworkTestSwitch } from "./networkTest";
 import { addressAndMembers } from "./members";
 import type { SmtpStackArgs } from "./stackArgs";
 import type { StackContext } from "./stackContext";
+import { assertPlainSwitch } from "./inputChecks";
 
 /** @throws RunError if the input is invalid, or does not fit the other inputs. */
 export function validateWaitForQuorum(name: string, args: SmtpStackArgs): void {
-  if (typeof (args.waitForQuorum ?? true) !== "boolean")
-    throw inputError(`${name}: waitForQuorum must be true or false, and cannot be an Output.`);
+  assertPlainSwitch(name, "waitForQuorum", args.waitForQuorum);
   if (args.waitForQuorum !== false) return;
   if (args.spool !== undefined)
     throw inputError(

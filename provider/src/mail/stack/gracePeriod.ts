@@ -1,6 +1,7 @@
 /** Validates the `gracePeriod` input of an SmtpStack, and declares the resources that implement it. */
 import * as pulumi from "@pulumi/pulumi";
-import { isPcsDuration, parseDuration } from "../../pacemaker/model/duration";
+import { isFromOneTo, secondsOf } from "./inputChecks";
+import { isOutputOrPromise } from "../../engine/sdk/secrets";
 import { packageAgent } from "../../pacemaker/model/healthCheck";
 import {
   graceConstraintIds,
@@ -24,22 +25,12 @@ import { inputError } from "../../engine/sdk/errorWithoutStack";
 import { addressAndMembers } from "./members";
 import type { StackContext } from "./stackContext";
 
-/**
- * Returns the seconds of a `gracePeriod`.
- *
- * @throws RunError if it is invalid.
- */
-export function parseGracePeriod(name: string, given: unknown): number {
-  const seconds = typeof given === "string" && isPcsDuration(given) ? parseDuration(given)! / 1000 : NaN;
-  if (Number.isInteger(seconds) && seconds >= 1 && seconds <= maxGraceSeconds) return seconds;
+/** Validates the input, unless it is an Output or a Promise. Those are validated once they resolve. */
+export function validateGracePeriod(name: string, given: unknown): void {
+  if (isOutputOrPromise(given) || isFromOneTo(maxGraceSeconds, secondsOf(given))) return;
   throw inputError(
     `${name}: gracePeriod is ${JSON.stringify(given)}, but must be a time in whole seconds from "1s" to "2min", or be left out.`,
   );
-}
-
-/** Validates the input, unless it is an Output or a Promise. Those are validated once they resolve. */
-export function validateGracePeriod(name: string, given: unknown): void {
-  if (!pulumi.Output.isInstance(given) && !(given instanceof Promise)) parseGracePeriod(name, given);
 }
 
 /**
@@ -69,18 +60,14 @@ export function declareGracePeriod(owner: AgentOwner, { args, ids, listeningPort
   const noreset = identifyTask(owner, serviceId, "noreset");
   const settings = pulumi.all([gracePeriod, listeningPorts]).apply(([period, resolved]) => {
     if (resolved.length === 0) throw inputError(`${name}: gracePeriod needs at least one port in listeningPorts.`);
-    const seconds = parseGracePeriod(name, period);
+    validateGracePeriod(name, period);
+    const seconds = secondsOf(period);
     warnOfLongPeriod(owner, seconds);
     return { seconds, ports: resolved, waitForFencing: args.waitForFencing };
   });
   const inputsOf = (id: pulumi.Input<string>, derive: typeof graceInputs) => {
-    const inputs = pulumi.all([serviceId, settings]).apply(([service, resolved]) => derive(service, resolved));
-    return {
-      agent: deriveFromId(id, packageAgent),
-      options: inputs.options,
-      operations: inputs.operations,
-      meta: inputs.meta,
-    };
+    const { options, operations, meta } = pulumi.all([serviceId, settings]).apply((given) => derive(...given));
+    return { agent: deriveFromId(id, packageAgent), options, operations, meta };
   };
   const clone = declareClonedAgent(owner, noreset, inputsOf(noreset.id, noresetInputs));
   const resource = declareAgent(owner, grace, inputsOf(grace.id, graceInputs));

@@ -1,6 +1,6 @@
 /** Validates the `healthCheck` input of an SmtpStack, and declares the resources that implement it. */
 import * as pulumi from "@pulumi/pulumi";
-import { isPcsDuration, parseDuration } from "../../pacemaker/model/duration";
+import { parseDuration } from "../../pacemaker/model/duration";
 import {
   defaultCheckPort,
   healthCheckBanConstraint,
@@ -20,24 +20,25 @@ import { inputError } from "../../engine/sdk/errorWithoutStack";
 import { bindGate } from "./gate";
 import type { StackContext } from "./stackContext";
 import type { HealthCheckArgs, SmtpStackArgs } from "./stackArgs";
+import { assertKnownFields, isFromOneTo, secondsOf } from "./inputChecks";
+import { isOutputOrPromise } from "../../engine/sdk/secrets";
+import { isProperties } from "../../engine/manifest/inputs";
 
-const isValidDuration = (value: unknown): boolean =>
-  typeof value === "string" && isPcsDuration(value) && isInRange(parseDuration(value)! / 1000, 3600);
-
-const isInRange = (value: unknown, max: number): boolean =>
-  Number.isInteger(value) && Number(value) >= 1 && Number(value) <= max;
+const isValidDuration = (value: unknown): boolean => isFromOneTo(3600, secondsOf(value));
 
 const expectedDuration = `a time in whole seconds from "1s" to "1h"`;
 
 /** For each field of `healthCheck`: the expected value in words, for the error message, and its validator. */
-const fieldRules: Readonly<Record<string, readonly [string, (value: unknown) => boolean]>> = {
+const fieldRules: Readonly<Record<keyof HealthCheckArgs, readonly [string, (value: unknown) => boolean]>> = {
   interval: [expectedDuration, isValidDuration],
   timeout: [expectedDuration, isValidDuration],
-  failures: ["a whole number from 1 to 100", (value) => isInRange(value, 100)],
-  port: ["a TCP port from 1 to 65535", (value) => isInRange(value, 65535)],
+  failures: ["a whole number from 1 to 100", (value) => isFromOneTo(100, value)],
+  port: ["a TCP port from 1 to 65535", (value) => isFromOneTo(65535, value)],
   acceptsMail: ["true or false", (value) => typeof value === "boolean"],
   network: ["true or false", (value) => typeof value === "boolean"],
 };
+
+export const healthCheckFields = Object.keys(fieldRules);
 
 /**
  * Validates the `healthCheck` input. Fields that are Outputs or Promises are skipped; they are validated once they
@@ -47,19 +48,14 @@ const fieldRules: Readonly<Record<string, readonly [string, (value: unknown) => 
  */
 export function validateHealthCheck(name: string, given: unknown): void {
   if (typeof given === "boolean") return;
-  const isPending = (value: unknown): boolean => pulumi.Output.isInstance(value) || value instanceof Promise;
-  const isObject = typeof given === "object" && !Array.isArray(given);
-  if (!isObject || given === null || isPending(given))
+  if (!isProperties(given) || isOutputOrPromise(given))
     throw inputError(
       `${name}: healthCheck must be false, a plain object such as { failures: 2 }, or be left out. Its fields may be Outputs.`,
     );
+  assertKnownFields(name, "healthCheck", given, healthCheckFields);
   for (const [field, value] of Object.entries(given)) {
-    if (!Object.hasOwn(fieldRules, field))
-      throw inputError(
-        `${name}: healthCheck has no field ${field}. Its fields are ${Object.keys(fieldRules).join(", ")}.`,
-      );
-    const [expected, isValid] = fieldRules[field]!;
-    if (value !== undefined && !isPending(value) && !isValid(value))
+    const [expected, isValid] = fieldRules[field as keyof HealthCheckArgs];
+    if (value !== undefined && !isOutputOrPromise(value) && !isValid(value))
       throw inputError(`${name}: healthCheck.${field} is ${JSON.stringify(value)}, but must be ${expected}.`);
   }
 }

@@ -3,12 +3,12 @@ import * as pulumi from "@pulumi/pulumi";
 import { defaultReplicationPort, drbdAgent, replicatedDevice } from "../../pacemaker/model/drbd/names";
 import { Clone } from "../../resources/clone/clone";
 import { ColocationConstraint } from "../../resources/constraints/colocationConstraint";
-import type { ConnectionArgs } from "../../engine/sdk/connection";
 import { LocationConstraint } from "../../resources/constraints/locationConstraint";
 import { OrderConstraint } from "../../resources/constraints/orderConstraint";
 import { Primitive } from "../../resources/primitive/primitive";
 import { ReplicatedDisk } from "../../machines/replicatedDisk/replicatedDisk";
 import { deriveFromId } from "./deriveFromId";
+import type { StackContext } from "./stackContext";
 import type { SpoolArgs } from "./stackArgs";
 
 /**
@@ -22,25 +22,16 @@ export function replicatedMount({
   return { device: replicatedDevice(port), fstype: "ext4", options };
 }
 
-interface ReplicatedSpool {
-  readonly connection: pulumi.Input<ConnectionArgs>;
-  readonly adopt: pulumi.Input<"update" | undefined>;
-  /** The id of the mount, with which all other ids start. */
-  readonly id: pulumi.Input<string>;
-  readonly mount: Primitive;
-}
-
 /**
  * The constraints name the mount and not its group. They can therefore exist before the group starts, and outlast a
  * destroy that the group refuses.
  */
 export function declareReplication(
-  name: string,
+  { name, args: { adopt }, connection, ids, parent }: StackContext,
   { replicate, nodes, port }: SpoolArgs,
-  { connection, adopt, id, mount }: ReplicatedSpool,
-  parent: pulumi.Resource,
+  mount: Primitive,
 ): { disk: ReplicatedDisk; constraints: pulumi.Resource[] } {
-  const idWith = (suffix: string): pulumi.Input<string> => deriveFromId(id, (spool) => `${spool}${suffix}`);
+  const idWith = (suffix: string): pulumi.Input<string> => deriveFromId(ids.spool, (spool) => `${spool}${suffix}`);
   const named = (suffix: string) =>
     [`${name}_spool${suffix}`, { connection, adopt, resourceId: idWith(suffix) }] as const;
   // The disk depends on the Filesystem resource, whose checks can refuse the spool before any disk is formatted.

@@ -8,6 +8,7 @@ import { inputError } from "../../engine/sdk/errorWithoutStack";
 import type { StackContext } from "./stackContext";
 import { requiredServiceDefaults, type RequiredServices } from "./stackInputs";
 import type { RequiredServiceArgs } from "./stackArgs";
+import { assertPlainSwitch, assertKnownFields } from "./inputChecks";
 
 const fields: readonly string[] = [
   "unit",
@@ -33,8 +34,7 @@ export function parseRequires(name: string, given: unknown = [], hasSpool = fals
     const entry = (typeof item === "string" ? { unit: item } : (item ?? {})) as RequiredServiceArgs;
     if (typeof entry.unit !== "string" || entry.unit === "")
       throw invalid(`[${index}] must be the name of a unit, or an object with "unit". The name cannot be an Output`);
-    const unknown = Object.keys(entry).find((field) => !fields.includes(field));
-    if (unknown !== undefined) throw invalid(`[${index}] has no field ${unknown}. Its fields are ${fields.join(", ")}`);
+    assertKnownFields(name, `requires[${index}]`, entry, fields);
     const suffix = requiredServiceSuffix(entry.unit);
     if (suffixes.includes(suffix))
       throw invalid(`[${index}] repeats requires[${suffixes.indexOf(suffix)}], "${entry.unit}": name each unit once`);
@@ -42,8 +42,7 @@ export function parseRequires(name: string, given: unknown = [], hasSpool = fals
     return entry;
   });
   for (const [index, { unit, everyNode }] of entries.entries()) {
-    if (typeof (everyNode ?? false) !== "boolean")
-      throw invalid(`[${index}].everyNode must be true or false, and cannot be an Output`);
+    assertPlainSwitch(name, `requires[${index}].everyNode`, everyNode);
     if (!everyNode) continue;
     const earlier = entries[index - 1];
     if (earlier && !earlier.everyNode)

@@ -10,6 +10,10 @@ import { longerTimeouts, mountTimeouts } from "./longerTimeouts";
 import { declareReplication, replicatedMount } from "./replicatedSpool";
 import type { StackContext } from "./stackContext";
 import type { RequiredServiceArgs, SpoolArgs } from "./stackArgs";
+import { assertKnownFields } from "./inputChecks";
+import { isOutputOrPromise } from "../../engine/sdk/secrets";
+import { isProperties } from "../../engine/manifest/inputs";
+import { deriveFromId } from "./deriveFromId";
 
 export const spoolFields: readonly string[] = [
   "device",
@@ -23,23 +27,20 @@ export const spoolFields: readonly string[] = [
 
 const refusal = (name: string, problem: string): Error => inputError(`${name}: spool${problem}.`);
 
-const isPending = (value: unknown): boolean => pulumi.Output.isInstance(value) || value instanceof Promise;
-
 /**
  * Validates the `spool` input. Values that are Outputs or Promises are skipped; they are validated once they resolve.
  *
  * @throws RunError that names the invalid field.
  */
 export function validateSpool(name: string, given: unknown, standby: unknown): void {
-  if (typeof given !== "object" || given === null || Array.isArray(given) || isPending(given))
+  if (!isProperties(given) || isOutputOrPromise(given))
     throw refusal(
       name,
       ` must be a plain object with "device" and "fstype" or with "replicate", or be left out. Its fields may be Outputs`,
     );
-  const unknown = Object.keys(given).find((field) => !spoolFields.includes(field));
-  if (unknown !== undefined) throw refusal(name, ` has no field ${unknown}. Its fields are ${spoolFields.join(", ")}`);
+  assertKnownFields(name, "spool", given, spoolFields);
   const values = given as Record<string, unknown>;
-  const isGiven = (field: string): boolean => values[field] !== undefined && !isPending(values[field]);
+  const isGiven = (field: string): boolean => values[field] !== undefined && !isOutputOrPromise(values[field]);
   const misplaced = (values.replicate === undefined ? ["nodes", "port"] : []).find(isGiven);
   if (misplaced !== undefined) throw refusal(name, `.${misplaced} is only for a spool with "replicate"`);
   const excess = (isGiven("replicate") ? ["device", "fstype"] : []).find(isGiven);
@@ -49,7 +50,7 @@ export function validateSpool(name: string, given: unknown, standby: unknown): v
   // The ReplicatedDisk validates the other fields.
   for (const field of ["device", "fstype", "replicate", "options", "directory"]) {
     const value = values[field];
-    if (isPending(value) || (value === undefined && !required.includes(field))) continue;
+    if (isOutputOrPromise(value) || (value === undefined && !required.includes(field))) continue;
     if (typeof value !== "string" || value === "") throw refusal(name, `.${field} must be a text that is not empty`);
     // The directory becomes a part of unit files, in which other characters have a meaning.
     if (field === "directory" && !/^(\/\w[\w.@+-]*)+\/?$/.test(value))
@@ -77,10 +78,11 @@ export interface DeclaredSpool {
 }
 
 export function declareSpool(
-  { name, args, parent, connection, ids }: StackContext,
+  stack: StackContext,
   spool: SpoolArgs,
   required: readonly RequiredServiceArgs[],
 ): DeclaredSpool {
+  const { name, args, parent, connection, ids } = stack;
   const { adopt, rollback, maxDisruption, strandedMail, unit = "postfix" } = args;
   const place = resolvePlace(name, unit, spool.directory);
   const isReplicated = spool.replicate !== undefined && spool.device === undefined;
@@ -130,9 +132,7 @@ export function declareSpool(
     },
     { parent },
   );
-  const replication = isReplicated
-    ? declareReplication(name, spool, { connection, adopt, id: ids.spool, mount }, parent)
-    : undefined;
+  const replication = isReplicated ? declareReplication(stack, spool, mount) : undefined;
   const checked = [mount, ...(replication ? [replication.disk] : [])];
   const requiredUnits = required.map((entry) => entry.unit);
   const nodeFiles = pulumi
@@ -142,7 +142,7 @@ export function declareSpool(
     `${name}_spool_units`,
     {
       connection,
-      resourceId: typeof ids.spool === "string" ? `${ids.spool}_units` : pulumi.interpolate`${ids.spool}_units`,
+      resourceId: deriveFromId(ids.spool, (id) => `${id}_units`),
       files: nodeFiles.files,
       folders: nodeFiles.folders,
       activate: ["/usr/bin/systemctl", "daemon-reload"],

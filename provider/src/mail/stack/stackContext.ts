@@ -2,6 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { connectionInput, type ConnectionArgs } from "../../engine/sdk/connection";
 import type { HealthCheckArgs, SmtpStackArgs } from "./stackArgs";
+import { deriveFromId } from "./deriveFromId";
 
 export const smtpPort = 25;
 
@@ -33,8 +34,7 @@ export function stackContext(
 ): StackContext {
   const connection = connectionInput(args.connection, name);
   const prefix = withFallback(args.idPrefix, name);
-  const prefixedId = (suffix: string): pulumi.Input<string> =>
-    typeof prefix === "string" ? `${prefix}${suffix}` : pulumi.interpolate`${prefix}${suffix}`;
+  const prefixedId = (suffix: string): pulumi.Input<string> => deriveFromId(prefix, (id) => id + suffix);
   const ids = {
     ip: withFallback(args.ids?.ip, prefixedId("_ip")),
     service: withFallback(args.ids?.service, prefixedId("_service")),

@@ -1,5 +1,6 @@
 /** Turns the bytes of a server's file into text that a program can declare, and that Postfix reads the same way. */
 import { isUtf8 } from "node:buffer";
+import { isBlankOrComment } from "../../../mail/configuration/model/syntax";
 
 /**
  * Decodes a file as UTF-8. A comment line in another encoding is read as Latin-1. Returns undefined if the file is
@@ -23,7 +24,7 @@ export function commentOutEntries(text: string, lineNumbers: readonly number[]):
   const starts = new Set(lineNumbers);
   let isInEntry = false;
   const lines = text.split("\n").map((line, index) => {
-    if (/^[ \t\r]*(#|$)/.test(line)) return line;
+    if (isBlankOrComment(line)) return line;
     isInEntry = starts.has(index + 1) || (isInEntry && /^[ \t]/.test(line));
     return isInEntry ? `# ${line}` : line;
   });

@@ -34,7 +34,7 @@ export interface NamedFile {
 }
 
 /** Whether each machine has a file of its own at this path, which must not be read. */
-export const isOwnToEachMachine = (path: string): boolean => isSnakeoil(path) || isAuthorityBundle(path);
+const isOwnToEachMachine = (path: string): boolean => isSnakeoil(path) || isAuthorityBundle(path);
 
 /** Returns the files in the order of their paths. */
 export async function readNamedFiles(server: Server, configuration: Configuration): Promise<NamedFile[]> {

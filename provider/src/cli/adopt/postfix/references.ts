@@ -3,7 +3,13 @@ import { posix } from "node:path";
 import { ofAnyDistribution } from "../../../common/distributions";
 import { parseMainCf } from "../../../mail/configuration/model/syntax";
 import { findPaths, type TableUse } from "../../../mail/configuration/model/tableUses";
-import { formatOfTableType, formatOfUse, type TextFormat } from "../../../mail/configuration/model/textFormats";
+import {
+  formatOfUse,
+  findIncludes,
+  findListUses,
+  type TextFormat,
+  type TextUse,
+} from "../../../mail/configuration/model/textFormats";
 import { allScopes, findOwnParts, isEnabledIn, valueIn, withoutInlineTables, type Scope } from "./scopes";
 import { configFolder, type Configuration } from "./server";
 
@@ -60,17 +66,17 @@ export const withoutComments = (text: string): string => text.replace(/^[ \t]*#.
 
 /** Returns the files that are named in the text of a file. */
 export function findNestedReferences({ parameter, format }: Reference, text: string): Reference[] {
-  const named = (path: string, itsFormat?: TextFormat, type?: string): Reference => ({
+  const reference = ({ path, type, format: itsFormat }: TextUse): Reference => ({
     parameter,
     type,
-    path: posix.normalize(path),
+    path,
     format: itsFormat,
   });
+  const named = (path: string): Reference => reference({ path: posix.normalize(path), format: undefined });
   const inList = (list: string): Reference[] =>
-    findPaths(withoutInlineTables(list)).flatMap(({ type, path }) => {
-      const itsFormat = type === undefined ? "list" : formatOfTableType(type);
-      return itsFormat ? [named(path, itsFormat, type)] : [];
-    });
+    findListUses(withoutInlineTables(list))
+      .filter((use) => use.format)
+      .map(reference);
   if (format === undefined || format === "text") return [];
   if (format === "settings")
     return [...parseMainCf(text)].flatMap(([name, value]) => {
@@ -81,9 +87,6 @@ export function findNestedReferences({ parameter, format }: Reference, text: str
   if (format === "list") return inList(entries);
   if (parameter.endsWith("_password_maps")) return [];
   const paths = (pattern: RegExp): string[] => [...entries.matchAll(pattern)].map(([, path]) => path!);
-  if (parameter === sniParameter) return paths(/(?<=\S)(?:[ \t,]|\n(?=[ \t]))+(\/[^\s,]+)/g).map((path) => named(path));
-  return [
-    ...paths(/:include:[ \t]*(\/[^\s,"]+)/gi).map((path) => named(path, "recipients")),
-    ...paths(/\btafile=(\/[^\s,}]+)/g).map((path) => named(path)),
-  ];
+  if (parameter === sniParameter) return paths(/(?<=\S)(?:[ \t,]|\n(?=[ \t]))+(\/[^\s,]+)/g).map(named);
+  return [...findIncludes(entries).map(reference), ...paths(/\btafile=(\/[^\s,}]+)/g).map(named)];
 }

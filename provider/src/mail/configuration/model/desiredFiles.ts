@@ -9,7 +9,7 @@ import { editMainCfUndoably, editMasterCfUndoably } from "./formerSettings";
 import { editMainCf, parseMainCf, editMasterCf, parseMasterCf } from "./syntax";
 import { refusalTablePaths, refusalTables } from "./refusals";
 import { withoutTemporarySettings } from "../../../pacemaker/marks/temporarySettings";
-import { builtTableExtensions, findTableTypes, type TableNode } from "./maps";
+import { findTableTypes, withBuiltPaths, type TableNode } from "./maps";
 import { normalizePem, textForPostfix } from "./declaredText";
 import { visitTextFiles, formatOfTableType } from "./textFormats";
 import { expandMainCf, findTableUses, type TableUse } from "./tableUses";
@@ -83,11 +83,10 @@ export function mapSourcePaths({ folder, maps }: DeclaredPostfix): string[] {
 /** Returns every path that the configuration may write, including the built tables of all possible types. */
 export function managedPostfixPaths(declared: DeclaredPostfix): string[] {
   const { main, master } = postfixFilePaths(declared.folder);
-  const maps = mapSourcePaths(declared);
   return [
     main,
     master,
-    ...maps.flatMap((path) => [path, ...builtTableExtensions.map((extension) => path + extension)]),
+    ...mapSourcePaths(declared).flatMap(withBuiltPaths),
     ...declaredPostfixFiles(declared).map(({ path }) => path),
     ...(declared.hasAdditions ? Object.values(refusalTablePaths(declared.folder)) : []),
   ];

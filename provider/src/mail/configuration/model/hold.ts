@@ -5,7 +5,7 @@ import type { DesiredFile } from "../../../pacemaker/model/files";
 import { programOf } from "../../../node/program";
 import { postfixFilePaths } from "./desiredFiles";
 import { drainUnit, postfixConfigFolder } from "../../model/instance";
-import { builtTableExtensions } from "./maps";
+import { withBuiltPaths } from "./maps";
 import { exitedMessage } from "./reload";
 
 const isKeyOrCertificate = ({ content }: DesiredFile): boolean => /^-----BEGIN [A-Z0-9 ]+-----\r?$/m.test(content);
@@ -24,9 +24,7 @@ export function holdCommand(
   const folder = postfixConfigFolder(instance);
   const { main, master } = postfixFilePaths(folder);
   const changed = files.filter(
-    (file) =>
-      ["", ...builtTableExtensions].some((extension) => paths.includes(file.path + extension)) &&
-      !isKeyOrCertificate(file),
+    (file) => withBuiltPaths(file.path).some((path) => paths.includes(path)) && !isKeyOrCertificate(file),
   );
   if (changed.length < 2 && !paths.includes(main) && !paths.includes(master)) return undefined;
   return pythonCommand("-c", programOf("rollout.hold", scale), folder, `${drainUnit(instance)}.service`, exitedMessage);

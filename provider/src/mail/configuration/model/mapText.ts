@@ -4,9 +4,7 @@
  */
 import { withPlainLines, withPlainSeparators } from "./separators";
 import type { TextFormat } from "./textFormats";
-
-/** Postfix skips blank lines and comments, whatever their indentation. */
-const isBlankOrComment = (line: string): boolean => /^[ \t\r]*(#|$)/.test(line);
+import { isBlankOrComment } from "./syntax";
 
 /** Most tables have none of these, and a table can have millions of lines. */
 const unusualSeparator = /[^\t\n -~\r]|\r(?!\n)/;

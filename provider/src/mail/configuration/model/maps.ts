@@ -72,6 +72,9 @@ export const builtTablePath = (type: string | undefined, path: string): string |
 /** The file extensions that a built table can have. */
 export const builtTableExtensions = [...new Set(Object.values(extensionByType))];
 
+/** Returns the path of a table's source, and every path that its built file can have. */
+export const withBuiltPaths = (path: string): string[] => [path, ...builtTableExtensions.map((one) => path + one)];
+
 /**
  * Returns the step that builds a lookup table from its source file, or undefined if Postfix reads the type as text.
  *

@@ -1,7 +1,7 @@
 /** Recognizes the daily change: one lookup table and nothing else. */
 import type { DesiredFile, ObservedFiles } from "../../../pacemaker/model/files";
 import { postfixFilePaths } from "./desiredFiles";
-import { builtTableExtensions, isBuiltType } from "./maps";
+import { isBuiltType, withBuiltPaths } from "./maps";
 import { findTableUses } from "./tableUses";
 
 /**
@@ -16,7 +16,7 @@ export function findOnlyTable(
   found: ObservedFiles,
 ): string | undefined {
   if (paths.length === 0 || Object.values(found).some(({ isUnfinished }) => isUnfinished)) return undefined;
-  return maps.find((map) => paths.every((path) => ["", ...builtTableExtensions].some((one) => path === map + one)));
+  return maps.find((map) => paths.every((path) => withBuiltPaths(map).includes(path)));
 }
 
 const parametersOfSmtpd = /^((relay|local)_recipient_maps|smtpd_\w+_restrictions|smtpd_sender_login_maps)$/;

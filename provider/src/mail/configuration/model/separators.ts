@@ -3,6 +3,7 @@
  * without them is returned as it is, also with CRLF.
  */
 import type { TextFormat } from "./textFormats";
+import { isBlankOrComment } from "./syntax";
 
 /** Matches a run of spaces of any kind, such as U+00A0, and of the characters without a width that come with them. */
 const blank = String.raw`[\t\p{Zs}\u200B\u2060\uFEFF]`;
@@ -49,7 +50,7 @@ export function withPlainSeparators(text: string, format: TextFormat): string {
   if (format === "text" || text.search(/(?! )[\p{Zs}\u200B\u2060\uFEFF]/u) < 0) return text;
   let isInReply = false;
   return mapLines(text, (line) => {
-    if (/^[ \t\r]*(#|$)/.test(line)) return line;
+    if (isBlankOrComment(line)) return line;
     if (format === "list" || format === "recipients") return plainOutsideQuotes(line);
     const isContinuation = /^[ \t]/.test(line);
     const [key, value] = isContinuation ? ["", line] : splitEntry(line, format);

@@ -55,6 +55,9 @@ export function stripFatalByteOrderMark(text: string): string {
   return text.replace(/^\uFEFF(?=[#\s]|$)/, "");
 }
 
+/** Postfix skips the blank lines and comments of a table, whatever their indentation. */
+export const isBlankOrComment = (line: string): boolean => /^[ \t\r]*(#|$)/.test(line);
+
 /** Adds a final line break to non-empty text that lacks one, so that more lines can be appended. */
 export function ensureFinalNewline(text: string): string {
   return text === "" || text.endsWith("\n") ? text : `${text}\n`;

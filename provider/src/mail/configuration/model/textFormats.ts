@@ -64,8 +64,10 @@ export const listParameters: readonly string[] = [
   "virtual_mailbox_domains",
 ];
 
-interface TextUse {
+export interface TextUse {
   readonly path: string;
+  /** The table type before the path, if a list names it. */
+  readonly type?: string | undefined;
   readonly format: TextFormat | undefined;
 }
 
@@ -105,13 +107,20 @@ function findNestedUses(text: string, format: TextFormat): TextUse[] {
   if (format === "settings") return findListUses(parseMainCf(text).get("domain") ?? "");
   if (format !== "list" && !/:include:/i.test(text)) return [];
   const entries = text.replace(/(?<=^|\n)[ \t]*#[^\n]*/g, "");
-  if (format === "list") return findListUses(entries);
-  // Any other path in a value is a mailbox, a program or a certificate.
+  return format === "list" ? findListUses(entries) : findIncludes(entries);
+}
+
+/** Any other path in the value of an alias is a mailbox, a program or a certificate. */
+export function findIncludes(entries: string): TextUse[] {
   return [...entries.matchAll(/:include:[ \t]*(\/[^\s,"]+)/gi)].map(([, path = ""]) => ({
     path: posix.normalize(path),
     format: "recipients",
   }));
 }
 
-const findListUses = (list: string): TextUse[] =>
-  findPaths(list).map(({ type, path }) => ({ path, format: type === undefined ? "list" : formatOfTableType(type) }));
+export const findListUses = (list: string): TextUse[] =>
+  findPaths(list).map(({ type, path }) => ({
+    path,
+    type,
+    format: type === undefined ? "list" : formatOfTableType(type),
+  }));
