@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { contentDigest } from "../../../provider/src/pacemaker/model/files";
 import { checkCommandsForPlan, planFiles } from "../../../provider/src/pacemaker/plan/files";
-import { normalizeMapText, withAliasColons } from "../../../provider/src/mail/configuration/model/mapText";
+import { normalizeMapText, withAliasColons } from "../../../provider/src/mail/configuration/model/declaredText";
 import { planPostfixFiles } from "../../../provider/src/mail/configuration/model/desiredFiles";
 
 describe("the text of a map", () => {

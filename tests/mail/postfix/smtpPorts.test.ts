@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { findSmtpPorts } from "../../../provider/src/mail/model/smtpPorts";
+import { findSmtpPorts } from "../../../provider/src/mail/model/listening";
 
 for (const [line, ports] of [
   ["smtp inet n - y - 1 postscreen", [25]],

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
-import { deriveExpectations } from "../../../provider/src/mail/relay/model/expectations";
+import { deriveExpectations } from "../../../provider/src/mail/relay/model/parts";
 import { planExpectFile } from "../../../provider/src/mail/configuration/model/policy";
 import { postfixSchema } from "../../../provider/src/mail/configuration/schema";
 

@@ -11,7 +11,7 @@ import { hasOneCopy, parseReplicaState } from "../../../provider/src/pacemaker/m
 import { standingOf } from "../../../provider/src/pacemaker/model/healthCheck";
 import { parseStatus } from "../../../provider/src/pacemaker/model/status";
 import { patienceSeconds } from "../../../provider/src/mail/intake/model/delivery";
-import { ownNamePattern } from "../../../provider/src/mail/configuration/model/sameValue";
+import { ownNamePattern } from "../../../provider/src/mail/comparison/model/sameValue";
 import { findPostfixStacks } from "../../../provider/src/mail/model/stacks";
 import { evidence } from "../../inspect/lint/given";
 

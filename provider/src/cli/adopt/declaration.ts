@@ -1,5 +1,7 @@
 /** The types that describe how `adopt` declares the objects of a CIB in a program. */
 
+import { isPcsDuration, parseDuration } from "../../pacemaker/model/duration";
+
 /**
  * The inputs of a resource as plain values, the way its handlers receive them, without `connection` and `resourceId`.
  */
@@ -34,4 +36,22 @@ export function isDeclaration(converted: ConvertedObject): converted is Declarat
 
 export function withInputs<Target extends { readonly inputs: object }>(target: Target, inputs: object): Target {
   return { ...target, inputs: { ...target.inputs, ...inputs } };
+}
+
+/**
+ * Returns a duration in a form that pcs accepts, with a unit: "30" becomes "30s". Unparsable text is returned as is.
+ */
+export function durationWithUnit(text: string): string {
+  if (/^\d+$/.test(text)) return `${text}s`;
+  const milliseconds = parseDuration(text);
+  if (isPcsDuration(text) || milliseconds === undefined) return text;
+  return milliseconds % 1000 === 0 ? `${milliseconds / 1000}s` : `${milliseconds}ms`;
+}
+
+/** Returns a copy of `values` without the given keys. */
+export function omit<Value>(
+  values: Readonly<Record<string, Value>>,
+  ...names: readonly string[]
+): Record<string, Value> {
+  return Object.fromEntries(Object.entries(values).filter(([name]) => !names.includes(name)));
 }

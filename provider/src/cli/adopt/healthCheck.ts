@@ -13,8 +13,7 @@ import { healthCheckOperations, keepsGateAtLevel, testsAtLevel } from "../../pac
 import type { Lookup } from "../../pacemaker/model/lookup";
 import { hotStandbyCloneId } from "../../pacemaker/model/hotStandby";
 import { findAgentObjects } from "./agentObjects";
-import { withInputs, type Declaration, type Inputs } from "./declaration";
-import { omit } from "./spelling";
+import { withInputs, omit, type Declaration, type Inputs } from "./declaration";
 
 export interface AdoptedHealthCheck {
   readonly id: string;

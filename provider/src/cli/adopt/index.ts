@@ -3,14 +3,20 @@ import type { Cib } from "../../pacemaker/model/cib";
 import { indexBy } from "../../pacemaker/model/lookup";
 import { constraintDeclarations } from "./constraints";
 import { isDeclaration, type Declaration, type ConvertedObject, type Undeclared } from "./declaration";
-import { findEveryNodeGroups } from "./everyNode";
+import { findEveryNodeGroups, findHotStacks } from "./clonedStacks";
 import { createHealthCheckAdjuster } from "./healthCheck";
-import { findHotStacks } from "./hotStack";
 import type { AgentActions } from "./operations";
-import { alertDeclarations, roleDeclarations, tagDeclarations } from "./otherObjects";
+import {
+  alertDeclarations,
+  roleDeclarations,
+  tagDeclarations,
+  defaultsDeclarations,
+  levelDeclarations,
+  nodeDeclarations,
+  propertyDeclarations,
+} from "./settings";
 import type { ProgramSection } from "./program";
 import { resourceDeclarations } from "./resources";
-import { defaultsDeclarations, levelDeclarations, nodeDeclarations, propertyDeclarations } from "./settings";
 import { createSmtpStackAdjuster } from "./stack";
 
 /** The content of an adopted program, before it is printed. */

@@ -22,10 +22,9 @@ import {
   findMonitor,
   findProbe,
 } from "../../pacemaker/plan/monitors";
-import type { Inputs } from "./declaration";
+import { durationWithUnit, type Inputs } from "./declaration";
 import { describeOperationSets } from "./parts";
 import { toTypedValues } from "../../pacemaker/model/typedValues";
-import { durationWithUnit } from "./spelling";
 
 /** The actions in the metadata of each agent, keyed by the agent's name as pcs spells it. */
 export type AgentActions = ReadonlyMap<string, readonly AgentAction[]>;

@@ -1,10 +1,15 @@
 /** Prints the TypeScript source of an adopted program. */
-import { lineComment, printNewStatement, stringLiteral, type Code } from "./code";
+import { lineComment, printNewStatement, stringLiteral, camelCase, createNameAllocator, type Code } from "./code";
 import type { Declaration, Inputs, Undeclared } from "./declaration";
-import { camelCase, createNameAllocator } from "./names";
 import { isSecretInput } from "../../pacemaker/model/secrets";
-import { freeFormInputs, idReferenceInputs, listReferences, resourceReferenceInputs } from "./references";
-import { buildStatements, type Statement } from "./statements";
+import {
+  freeFormInputs,
+  idReferenceInputs,
+  listReferences,
+  resourceReferenceInputs,
+  buildStatements,
+  type Statement,
+} from "./statements";
 
 /** A titled part of the program, such as "Constraints". */
 export interface ProgramSection {

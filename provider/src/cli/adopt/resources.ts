@@ -7,15 +7,13 @@ import { parseBoolean, parsePrefix } from "../../pacemaker/model/values";
 import { child, type XmlElement } from "../../pacemaker/model/xml";
 import { shortAgentName, shortUnitName } from "../../pacemaker/model/unit";
 import { primitiveUtilization } from "../../pacemaker/plan/primitive";
-import { withoutMeasuredResourceUtilization } from "./agentValues";
-import type { ConvertedObject, Inputs } from "./declaration";
+import { withoutMeasuredResourceUtilization, describeOperatorSettings, describeUndeclaredParts } from "./parts";
+import { omit, type ConvertedObject, type Inputs } from "./declaration";
 import { fitDeclaration } from "./fit";
 import { convertOperations, convertMonitorAndTimeouts, type AgentActions } from "./operations";
-import { describeOperatorSettings, describeUndeclaredParts } from "./parts";
 import { hasMarkedStickiness } from "../../pacemaker/marks/stickiness";
 import { stickiness } from "../../pacemaker/model/markNames";
 import { toTypedValue, toTypedValues } from "../../pacemaker/model/typedValues";
-import { omit } from "./spelling";
 
 /** Meta attributes that operators set temporarily. A program never declares them. */
 const operatorMetaAttributes = ["target-role", "is-managed", "maintenance"];

@@ -10,23 +10,30 @@ import {
   unconditionalValues,
   type SettingSet,
 } from "../../pacemaker/model/settings";
-import { child, children } from "../../pacemaker/model/xml";
+import { child, children, type XmlElement } from "../../pacemaker/model/xml";
 import { findDefaultsSet, readDefaultsRule } from "../../pacemaker/plan/defaults";
 import { nodeModes } from "../../pacemaker/plan/nodeAttributes";
 import { readFencingLevels } from "../../pacemaker/plan/stonithLevel";
 import { reservedClusterProperties } from "../../resources/settings/clusterPropertiesHandlers";
 import { id as idSchema } from "../../engine/lifecycle/schema";
-import { withoutAgentValues, withoutMeasuredNodeUtilization } from "./agentValues";
-import type { ConvertedObject, Undeclared } from "./declaration";
+import {
+  withoutAgentValues,
+  withoutMeasuredNodeUtilization,
+  describeOperatorSettings,
+  describeUndeclaredAlertSets,
+} from "./parts";
+import { omit, type ConvertedObject, type Undeclared } from "./declaration";
 import { fitDeclaration } from "./fit";
-import { describeOperatorSettings } from "./parts";
 import { toTypedValue, toTypedValues } from "../../pacemaker/model/typedValues";
-import { omit } from "./spelling";
 import { gateDefaultsPrefix } from "../../pacemaker/marks/gate";
 import { gateMetaDefault } from "../../pacemaker/model/gate";
 import { isOutdatedAttribute } from "../../pacemaker/marks/outdated";
 import { isHealthCheck } from "../../pacemaker/model/healthCheck";
 import { isUnfencedAttribute } from "../../pacemaker/marks/unfenced";
+import { readAclRole } from "../../pacemaker/plan/aclRole";
+import { readAlert } from "../../pacemaker/plan/alert";
+import { readTagResources } from "../../pacemaker/plan/tag";
+import { containsSecret } from "../../pacemaker/model/secrets";
 
 const isValidId = (name: string): boolean => idSchema.safeParse(name).success;
 
@@ -186,3 +193,57 @@ const referencedSet = (id: string, referrer: string): Undeclared => ({
   id,
   why: `also applies to ${referrer} through an id-ref, which no resource type can declare`,
 });
+
+// Converts the tags, alerts and ACL roles in a CIB to declarations.
+
+const sectionElements = (cib: Cib, section: string, name: string): XmlElement[] =>
+  children(child(configurationOf(cib), section), name);
+
+export function tagDeclarations(cib: Cib): ConvertedObject[] {
+  return sectionElements(cib, "tags", "tag").map(({ attributes: { id = "" } }) =>
+    fitDeclaration(id, [{ kind: "tag", inputs: { resources: readTagResources(cib, id) } }]),
+  );
+}
+
+export function alertDeclarations(cib: Cib): ConvertedObject[] {
+  return sectionElements(cib, "alerts", "alert").map((element) => {
+    const { id = "" } = element.attributes;
+    const { path, recipients, ...alert } = readAlert(cib, id)!;
+    const commonInputs = ({ description, options, meta }: Omit<typeof alert, "id">) => ({
+      description,
+      options: toTypedValues(options),
+      meta: toTypedValues(meta),
+    });
+    const inputs = {
+      path,
+      ...commonInputs(alert),
+      recipients: recipients.map((recipient) => ({ value: recipient.value, ...commonInputs(recipient) })),
+    };
+    const left = [
+      ...(child(element, "select") ? ["its event filter (<select>)"] : []),
+      ...describeUndeclaredAlertSets(element),
+      ...children(element, "recipient").flatMap((recipient) => {
+        const { id, value } = recipient.attributes;
+        const name = containsSecret(value) ? id : value;
+        return describeUndeclaredAlertSets(recipient, ` of the recipient ${name}`);
+      }),
+    ];
+    return fitDeclaration(id, [{ kind: "alert", inputs, left }]);
+  });
+}
+
+export function roleDeclarations(cib: Cib): ConvertedObject[] {
+  return sectionElements(cib, "acls", "acl_role").map((element) => {
+    const { id = "" } = element.attributes;
+    const { description, permissions, users, groups } = readAclRole(cib, id)!;
+    const inputs = {
+      description,
+      permissions: permissions.map(({ id: permissionId, ...permission }) => (void permissionId, permission)),
+      users,
+      groups,
+    };
+    const hasAllPermissions = permissions.length === children(element, "acl_permission").length;
+    const left = hasAllPermissions ? [] : ["its permissions by element type (object-type)"];
+    return fitDeclaration(id, [{ kind: "aclRole", inputs, left }]);
+  });
+}

@@ -10,10 +10,9 @@ import { networkMembersIn, stackAgentId } from "../../pacemaker/model/stackAgent
 import { hotStandbyMeta } from "../../mail/model/listening";
 import { defaultMonitorInterval } from "../../resources/commonSchema";
 import { withInputs, type Declaration, type Inputs } from "./declaration";
-import { findGateObjects } from "./gate";
+import { findGateObjects, asStackAgents, type AdoptedAgents } from "./stackAgents";
 import { asHealthCheck, checkedServiceId, isHealthCheckDeclaration, type AdoptedHealthCheck } from "./healthCheck";
-import { toRequiresEntry, trailingServices } from "./requiredServices";
-import { asStackAgents, type AdoptedAgents } from "./stackAgents";
+import { requiredServiceSuffix } from "../../pacemaker/model/requiredServiceId";
 
 /** An SmtpStack, and the separate declarations that it replaces. */
 export interface AdoptedSmtpStack {
@@ -255,4 +254,50 @@ function toSmtpStackInputs(
       waitForQuorum: check?.hasGate ? false : undefined,
     }).filter(([, value]) => value !== undefined),
   );
+}
+
+/**
+ * Returns the systemd services at the end of a list of members. An earlier one cannot be in `requires`, because that
+ * would change the order of the group.
+ */
+export function trailingServices(members: readonly (Declaration | undefined)[]): Declaration[] {
+  return members.slice(members.findLastIndex((member) => member?.kind !== "systemdResource") + 1) as Declaration[];
+}
+
+/**
+ * Returns the entry of `requires` that declares a service: its unit, and the settings that are not the stack's defaults.
+ *
+ * @param name the name of the stack
+ * @param stack the other inputs of the stack
+ */
+function toRequiresEntry({ id, inputs }: Declaration, name: string, stack: Inputs): string | Inputs {
+  const unit = String(inputs.unit);
+  const { monitorInterval = defaultMonitorInterval, timeouts, meta = {}, reportCrashes = false } = inputs;
+  const defaultMeta = {
+    ...(stack.standby === "hot" && hotStandbyMeta),
+    ...(stack.waitForFencing === false && quorumOnly),
+  };
+  const ownMeta = differingFrom(defaultMeta, meta as Inputs);
+  const defaults = {
+    everyNode: false,
+    resourceId: name + requiredServiceSuffix(unit),
+    monitorInterval: stack.monitorInterval ?? defaultMonitorInterval,
+    reportCrashes: stack.healthCheck !== false,
+  };
+  const everyNode = inputs.standby === "hot" && stack.standby !== "hot";
+  const settings = differingFrom(defaults, {
+    everyNode,
+    resourceId: id,
+    monitorInterval,
+    timeouts,
+    meta: ownMeta,
+    reportCrashes,
+  });
+  return settings ? { unit, ...settings } : unit;
+}
+
+/** Returns the values that are not the defaults, or undefined if there are none. */
+function differingFrom(defaults: Inputs, values: Inputs): Inputs | undefined {
+  const entries = Object.entries(values).filter(([name, value]) => value !== defaults[name]);
+  return entries.length > 0 ? Object.fromEntries(entries) : undefined;
 }

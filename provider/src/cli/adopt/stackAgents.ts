@@ -15,6 +15,7 @@ import {
 import { findAgentObjects } from "./agentObjects";
 import type { Declaration, Inputs } from "./declaration";
 import { isFromOneTo } from "../../mail/stack/inputChecks";
+import { gateConstraintIds, gateConstraints, gateInputs, gateLocations } from "../../pacemaker/model/gate";
 
 export interface AdoptedAgents {
   /** `gracePeriod` and `autoDrain`, as far as they differ from the defaults. */
@@ -78,4 +79,26 @@ function graceObjects(
     [ids.noreset]: constraints.noreset,
     ...(furtherMembers.length > 0 && { [ids.members]: constraints.members }),
   };
+}
+
+/** Returns the gate and its constraints, or undefined unless they are exactly what an SmtpStack would declare. */
+export function findGateObjects(
+  { address, service, isHot, furtherMembers, waitForFencing }: AgentsOwner,
+  check: string,
+  lookUpById: Lookup<Declaration>,
+): Declaration[] | undefined {
+  if (!isHot || !waitForFencing) return undefined;
+  const gate = stackAgentId(service, "gate");
+  const ids = gateConstraintIds(service);
+  const parts = { gate, checkClone: hotStandbyCloneId(check), address };
+  const { colocation, order } = gateConstraints(parts, [address, ...furtherMembers.toSorted()]);
+  const { closed, taken } = gateLocations(check);
+  const expected = {
+    [gate]: gateInputs(service, check),
+    [ids.colocation]: colocation,
+    [ids.order]: order,
+    [ids.closed]: { resource: address, ...closed },
+    [ids.taken]: { resource: address, ...taken },
+  };
+  return findAgentObjects(expected, lookUpById);
 }

@@ -2,15 +2,14 @@
  * Turns declarations into the statements that a user would write: an SmtpStack replaces its parts, and simple
  * constraints become inputs of the resource that they place.
  */
-import { propertyNames } from "../../pacemaker/model/propertyNames";
 import { isDeepStrictEqual } from "node:util";
+import { propertyNames } from "../../pacemaker/model/propertyNames";
 import type { Declaration, Inputs } from "./declaration";
 import { withAgentFilesNote } from "./healthCheck";
-import { listReferences } from "./references";
-import { makeOptionsCompile } from "./typedOptions";
 import { indexBy } from "../../pacemaker/model/lookup";
 import { hotStandbyCloneId } from "../../pacemaker/model/hotStandby";
 import { findSmtpStacks, type AdoptedSmtpStack } from "./stack";
+import { readAgentOptionTypes } from "./generatedData";
 
 /** One `new` statement of the program. */
 export interface Statement {
@@ -251,4 +250,61 @@ function orderPlacement(id: string, { first, firstAction: action, kind }: Inputs
 /** Returns the short form of a `with` or `after` value, just the resource, unless there are options. */
 function placementValue(resource: unknown, options: object): unknown {
   return Object.keys(options).length === 0 ? resource : { resource, ...options };
+}
+
+/** Inputs that refer to another object by its Pulumi resource. */
+export const resourceReferenceInputs = "resource withResource first then resources with after".split(" ");
+
+/** Inputs that refer to another object by its `resourceId` output. */
+export const idReferenceInputs = "members devices reference id".split(" ");
+
+/** Inputs that hold free-form names and values. Nothing inside them is treated as a reference to another object. */
+export const freeFormInputs = "options meta properties values attributes utilization operations hosts timeouts".split(
+  " ",
+);
+
+/**
+ * Returns the ids that a value refers to, at any depth.
+ *
+ * @param name the key under which the value is stored
+ */
+export function listReferences(value: unknown, name = ""): string[] {
+  if (freeFormInputs.includes(name)) return [];
+  if (Array.isArray(value)) return value.flatMap((element) => listReferences(element, name));
+  if (typeof value === "object" && value !== null)
+    return Object.entries(value).flatMap(([key, field]) => listReferences(field, key));
+  return [...resourceReferenceInputs, ...idReferenceInputs].includes(name) ? [String(value)] : [];
+}
+
+// Makes the options of an adopted Primitive compile. The SDK has option types for well-known agents, and TypeScript
+// rejects an option that these types do not list.
+
+/** Options that every agent accepts. */
+const commonOptions = ["trace_ra", "trace_file"];
+
+interface CompilableOptions {
+  readonly options: Inputs;
+  /** Whether the options compile only if `agent` is cast to `string`. */
+  readonly isAnyAgent: boolean;
+}
+
+/**
+ * Moves the options that the agent's type does not list into a spread object, which TypeScript does not check for
+ * excess properties. If the type lists none of the options, TypeScript rejects the spread too, so `isAnyAgent` is set
+ * instead.
+ */
+function makeOptionsCompile(agent: string, options: Inputs): CompilableOptions {
+  const source = readAgentOptionTypes();
+  const start = source.indexOf(`"${agent}": {`);
+  if (start < 0) return { options, isAnyAgent: false };
+  const agentType = source.slice(start, source.indexOf("};", start));
+  const isTyped = (name: string) =>
+    commonOptions.includes(name) || new RegExp(`\\n\\s*"?${name}"?\\?:`).test(agentType);
+  const entries = Object.entries(options);
+  const untyped = entries.filter(([name]) => !isTyped(name));
+  if (untyped.length === 0 || untyped.length === entries.length) return { options, isAnyAgent: untyped.length > 0 };
+  return {
+    options: { ...Object.fromEntries(entries.filter(([name]) => isTyped(name))), "...": Object.fromEntries(untyped) },
+    isAnyAgent: false,
+  };
 }

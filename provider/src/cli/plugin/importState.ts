@@ -3,10 +3,9 @@
  * provider's configuration.
  */
 import { convertObjects } from "../adopt";
-import { isDeclaration, type Declaration, type ConvertedObject } from "../adopt/declaration";
+import { isDeclaration, omit, type Declaration, type ConvertedObject } from "../adopt/declaration";
 import { type Properties } from "../../engine/manifest/inputs";
 import { selectableNames } from "../adopt/select";
-import { omit } from "../adopt/spelling";
 import { observeShared, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../pacemaker/model/cib";

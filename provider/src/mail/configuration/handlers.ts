@@ -46,19 +46,16 @@ import {
   type DeclaredPostfix,
 } from "./model/desiredFiles";
 import { compareTablesCommand } from "./model/maps";
-import { redirectParameters } from "./model/tableRedirects";
+import { redirectParameters } from "./model/desiredTable";
 import { temporarySettings } from "../../pacemaker/marks/temporarySettings";
-import { deleteDroppedFiles } from "./droppedFiles";
+import { deleteDroppedFiles, findPostfixLeftovers } from "./leftovers";
 import { withMailChanges } from "./mailChanges";
-import { recordPartlyKnownFiles } from "./plannedPostfix";
+import { recordPartlyKnownFiles, warnOfMissingPackages } from "./plannedPostfix";
 import { reportingLeftovers } from "../../resources/files/leftovers";
 import { warnOfRefusingHops } from "../intake/refusingHops";
 import { postfixChecks } from "./checks";
-import { findPostfixLeftovers } from "./leftovers";
-import { warnOfMissingPackages } from "./needs";
 import { postfixTrial } from "./trial";
-import { expectServers, type ServerExpectation } from "./model/expectation";
-import { expectFilePath, planExpectFile } from "./model/policy";
+import { expectServers, expectFilePath, planExpectFile, type ServerExpectation } from "./model/policy";
 import type { PostfixConfigurationArgs, PostfixConfigurationOutputs } from "./postfixConfiguration";
 import { maxDisruptionSchema } from "../../resources/commonSchema";
 import type { ResourceType } from "../../engine/lifecycle/resourceType";

@@ -4,6 +4,14 @@ import { isProperties, type Properties } from "../../engine/manifest/inputs";
 import { postfixFilePaths, resolvePostfixPath } from "./model/desiredFiles";
 import { configFolderOfUnit } from "../model/instance";
 import { describeKeptFiles, type FindLeftovers } from "../../resources/files/leftovers";
+import { copyFolder, keepCopies } from "../../engine/files/copies";
+import { deleteFilesOnAllNodes } from "../../engine/files/delete";
+import type { FilesNode } from "../../engine/files/inspect";
+import { findDroppedFiles } from "./model/formerSettings";
+import { withBuiltPaths } from "./model/maps";
+import { findTableUses } from "./model/tableUses";
+import { findForeignFiles } from "../../resources/files/foreignContent";
+import type { DeclaredFiles } from "../../resources/files/rolloutPlan";
 
 /** The declared values by name, or undefined if the names are unknown or hidden. */
 type Entries = Properties | undefined;
@@ -83,3 +91,43 @@ export const findPostfixLeftovers: FindLeftovers = (previous, declared) => {
   );
   return { sentences: [...kept, ...stillRemoved], isExpected: kept.length === 0 };
 };
+
+/** @param nodes as they were before the rollout */
+export async function deleteDroppedFiles(
+  { session, resource, wanted }: Pick<DeclaredFiles, "session" | "resource" | "wanted">,
+  folder: string,
+  nodes: readonly FilesNode[],
+): Promise<void> {
+  const { main, master } = postfixFilePaths(folder);
+  const ofOthers = session.program.checkedResources().flatMap(({ type, inputs }) => type.providedFiles?.(inputs) ?? []);
+  const dropped = nodes.flatMap((at) => {
+    const { files } = wanted(at);
+    const textOf = (wantedPath: string): string => files.find(({ path }) => path === wantedPath)!.content;
+    const uses = findTableUses(textOf(main), textOf(master), { config_directory: folder });
+    return findDroppedFiles(at.inspection.files[main]!.text!, textOf(main))
+      .filter(({ path }) => !ofOthers.includes(path))
+      .map(({ path, wasPresent }) => ({ path, stays: wasPresent || uses.some((use) => use.path === path) }));
+  });
+  const kept = new Set(dropped.filter(({ stays }) => stays).map(({ path }) => path));
+  const sources = [...new Set(dropped.map(({ path }) => path))].filter((path) => !kept.has(path));
+  if (kept.size > 0)
+    session.reporter.warn(
+      resource,
+      `These files stay as the program last declared them, because a setting names them or a node had them before: ` +
+        `${[...kept].join(", ")}. ${copyFolder} has what they have replaced.`,
+    );
+  if (sources.length === 0) return;
+  const declared = wanted(nodes[0]!);
+  const inUse = [...declared.files.map(({ path }) => path), ...declared.builds.map(({ makes }) => makes)];
+  await deleteFilesOnAllNodes(session, resource, {
+    paths: sources.flatMap(withBuiltPaths).filter((path) => !inUse.includes(path)),
+    folders: [],
+    activate: [],
+    // A node that is down keeps its records until its own rollout.
+    isRepeated: true,
+    beforeDelete(found) {
+      const foreign = found.map((at) => findForeignFiles(at, sources, { files: [], builds: [] }, undefined));
+      return keepCopies(session.reporter, resource, foreign);
+    },
+  });
+}

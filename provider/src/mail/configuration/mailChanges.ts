@@ -1,5 +1,6 @@
 /** Finds out what a rollout changes for Postfix, for the previews and for `maxDisruption`. */
 import { z } from "zod";
+import { posix } from "node:path";
 import { pythonCommand } from "../../common/python";
 import type { FilesNode } from "../../engine/files/inspect";
 import type { NodeRollout } from "../../engine/files/nodeRollout";
@@ -7,8 +8,14 @@ import type { Activation } from "../../engine/files/rollout";
 import type { CommandReport } from "../../engine/files/script";
 import type { SecretPaths } from "../../engine/lifecycle/inputSecrets";
 import { digestOf, type DesiredFile } from "../../pacemaker/model/files";
-import { postfixFilePaths, resolvePostfixPath, type DeclaredPostfix } from "./model/desiredFiles";
-import { findSettingChanges, type SettingChange, type SettingTexts } from "./model/settingChanges";
+import { postfixFilePaths, resolvePostfixPath, mapSourcePaths, type DeclaredPostfix } from "./model/desiredFiles";
+import {
+  findSettingChanges,
+  findSecretLines,
+  hiddenValue,
+  type SettingChange,
+  type SettingTexts,
+} from "./model/settingChanges";
 import { disruptionError, effectiveDisruptionLimit } from "../../engine/preview/disruption/error";
 import { exceedsLimit } from "../../engine/preview/effects";
 import {
@@ -17,10 +24,12 @@ import {
   showEntriesVariable,
   type Change,
   type FileChanges,
+  type EntryChanges,
 } from "../../engine/preview/fileChanges";
 import { programOf } from "../../node/program";
 import type { DeclaredFiles } from "../../resources/files/rolloutPlan";
-import { findTables, maskEntries, type Table } from "./tableChanges";
+import { isPasswordMaps, secrecyOf } from "../../common/secrecy";
+import { findTableUses, formatOfTableType, formatOfUse } from "./model/tableUses";
 
 /** The most entries that a preview lists for one table. */
 const maxEntries = 20;
@@ -224,4 +233,57 @@ function listChanges(
     .filter(({ from }) => !node.paths.includes(from))
     .map(({ makes }): Change => ({ kind: "file", name: makes, what: "rebuilt" }));
   return [...settings, ...tables, ...files, ...rebuilt];
+}
+
+// Decides which files of a Postfix rollout are lookup tables, and which of their entries a preview may show.
+
+export interface Table {
+  readonly path: string;
+  readonly hasPatterns: boolean;
+  /** Whether its use, its name or its mode says that it has passwords or keys. */
+  readonly isSecret: boolean;
+}
+
+/** Returns the tables among the files. Both the present and the new settings count. */
+function findTables(
+  postfix: DeclaredPostfix,
+  files: readonly DesiredFile[],
+  settings: readonly SettingTexts[],
+): Table[] {
+  const { folder } = postfix;
+  const allUses = settings.flatMap(({ main, master }) => findTableUses(main, master, { config_directory: folder }));
+  const types = new Map(
+    Object.entries(postfix.maps).map(([name, map]) => [resolvePostfixPath(folder, name), map.type]),
+  );
+  return files.flatMap(({ path, mode, secrecy }) => {
+    const uses = allUses.filter((use) => use.path === path);
+    const formats = [formatOfTableType(types.get(path) ?? ""), ...uses.map(formatOfUse)];
+    const hasPatterns = formats.includes("patterns");
+    const isTable = hasPatterns || formats.includes("table") || mapSourcePaths(postfix).includes(path);
+    if (!isTable || formats.includes("settings")) return [];
+    const isSecret =
+      uses.some(({ parameter }) => isPasswordMaps(parameter) || parameter === "tls_server_sni_maps") ||
+      secrecyOf({ kind: "file", name: posix.basename(path), value: "" }) !== "none" ||
+      secrecy !== undefined ||
+      (parseInt(mode, 8) & 0o044) === 0;
+    return [{ path, hasPatterns, isSecret }];
+  });
+}
+
+/** Hides each entry that has a secret in its key or in one of its values. */
+function maskEntries(
+  entries: NonNullable<EntryChanges["entries"]>,
+  secrets: readonly string[],
+): NonNullable<EntryChanges["entries"]> {
+  const linesOf = ({ key, old, new: next }: (typeof entries)[number]): string[] =>
+    [old, next].flatMap((value) => (value === null ? [] : `${key} ${value}`));
+  const secretLines = findSecretLines(entries.flatMap(linesOf), secrets);
+  const isSecret = (value: string): boolean =>
+    secretLines.has(value) || secrecyOf({ kind: "file", name: "", value }) !== "none";
+  // A line is cut only now, because a part of a secret would not be found.
+  const cut = (text: string): string => (text.length > 200 ? `${text.slice(0, 200)}...` : text);
+  return entries.map((entry) => {
+    const show = linesOf(entry).some(isSecret) ? () => hiddenValue : cut;
+    return { key: show(entry.key), old: entry.old && show(entry.old), new: entry.new && show(entry.new) };
+  });
 }

@@ -17,6 +17,8 @@ import { joinServiceFields } from "./model/syntax";
 import type { PerNodeValues, PlannedSettings, PostfixSetup } from "../comparison/model/sync";
 import { comparedNodes, readPostfixSetups, type NodeSetups } from "../comparison/configDifferences";
 import type { ClusterSession } from "../../engine/session/clusterSession";
+import { groupEntries } from "../../common/groups";
+import { printable } from "../../common/toolOutput";
 
 export interface PlannedSetups extends NodeSetups {
   /** Undefined if the program has no `PostfixConfiguration` for the instance. */
@@ -147,4 +149,25 @@ function perNodeValues(configurations: readonly DeclaredPostfix[], nodes: readon
       Object.entries(parametersFor(one, node)).filter(([name]) => perNodeParameters(one.main).includes(name)),
     );
   return new Map(nodes.map((node) => [node, Object.fromEntries(valuesOf(node))]));
+}
+
+/** This is no refusal, because another resource of the same update may install the package. Never throws. */
+export async function warnOfMissingPackages(
+  session: ClusterSession,
+  resource: string,
+  instance: string,
+): Promise<void> {
+  if (session.isShadow || session.pulumi.previewWasShown()) return;
+  // The check of the files reports a cluster or a Postfix that cannot be read.
+  const planned = await readPlannedSetups(session, instance).catch(() => undefined);
+  const missing = [...(planned?.setups ?? [])].flatMap(([node, { needs }]) =>
+    Object.entries(needs)
+      .filter(([, { isMet }]) => !isMet)
+      .map(([what, { setting }]): [string, string] => [`${setting} needs ${what}`, node]),
+  );
+  for (const [need, nodes] of groupEntries(missing))
+    session.reporter.warnOnce(
+      resource,
+      `${printable(session, need)}, which is missing on ${nodes.join(", ")}. Install it there, or the mail that depends on it fails.`,
+    );
 }

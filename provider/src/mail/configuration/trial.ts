@@ -4,8 +4,7 @@ import type { TrialFinding, Trial } from "../../engine/files/trial";
 import type { Warn } from "../../common/reporter";
 import type { TimeoutScale } from "../../common/timeoutFactor";
 import { instanceOfConfigFolder, postfixServiceNames } from "../model/instance";
-import type { ServerExpectation } from "./model/expectation";
-import type { StatedPolicy } from "./model/policy";
+import type { ServerExpectation, StatedPolicy } from "./model/policy";
 import { longPythonCommand, pythonCommand } from "../../common/python";
 import { programOf } from "../../node/program";
 

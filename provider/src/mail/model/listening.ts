@@ -2,7 +2,7 @@
 import { isIP, isIPv6 } from "node:net";
 import { PacemakerError, refusedChange } from "../../common/errors";
 import { sameAddress } from "../../pacemaker/model/network";
-import { joinServiceFields, parseServiceOverrides, splitList } from "../configuration/model/syntax";
+import { joinServiceFields, parseServiceOverrides, splitList, parseMasterCf } from "../configuration/model/syntax";
 import { expandReferences, type Values } from "../configuration/model/expansion";
 
 /**
@@ -259,3 +259,25 @@ const withoutBrackets = (text: string): string => text.replace(/^\[(.*)\]$/, "$1
 const matchesAddress = (text: string, ip: string): boolean => sameAddress(withoutBrackets(text), ip);
 
 const interfacesOf = (parameters: Values): string[] => splitList(parameters.get("inet_interfaces") ?? "all");
+
+// Finds the ports on which a master.cf serves SMTP clients.
+
+const portsByName: Readonly<Record<string, number>> = {
+  smtp: 25,
+  mail: 25,
+  smtps: 465,
+  ssmtp: 465,
+  submissions: 465,
+  submission: 587,
+};
+
+/** Leaves out a service that is bound to none of the addresses, such as the one to which a content filter returns mail. */
+export function findSmtpPorts(masterCf: string, addresses: readonly string[]): number[] {
+  return [...parseMasterCf(masterCf)].flatMap(([key, fields]) => {
+    const [, host, name = ""] = /^(?:\[?(.*?)\]?:)?([^:]+)\/inet$/.exec(key) ?? [];
+    const port = /^\d+$/.test(name) ? Number(name) : portsByName[name];
+    const isSmtp = ["smtpd", "postscreen"].includes(fields.split(" ")[5] ?? "");
+    const isReached = !host || ["0.0.0.0", "::", ...addresses].some((address) => sameAddress(host, address));
+    return typeof port === "number" && isSmtp && isReached ? [port] : [];
+  });
+}

@@ -20,8 +20,7 @@ import { Primitive, type PrimitiveArgs } from "../../resources/primitive/primiti
 import { deriveFromReferences } from "../../engine/sdk/reference";
 import { SynchronizedFiles } from "../../resources/files/synchronizedFiles";
 import type { SystemdResource } from "../../resources/systemd/systemdResource";
-import { deriveFromId } from "./deriveFromId";
-import type { StackContext } from "./stackContext";
+import { deriveFromId, type StackContext } from "./stackContext";
 
 /** What each agent takes from its SmtpStack. */
 export interface AgentOwner {

@@ -10,10 +10,9 @@ import { automaticDrainPreamble } from "../queues/model/drain";
 import { filelessAgents } from "../queues/model/drainHandicaps";
 import { deriveFromReferences } from "../../engine/sdk/reference";
 import { declareClonedAgent, identifyTask, type AgentOwner } from "./agentResources";
-import { deriveFromId } from "./deriveFromId";
+import { deriveFromId, type StackContext } from "./stackContext";
 import { inputError } from "../../engine/sdk/errorWithoutStack";
 import { networkMemberIds } from "./members";
-import type { StackContext } from "./stackContext";
 import type { RequiredServiceArgs, SmtpStackArgs } from "./stackArgs";
 import { assertPlainSwitch } from "./inputChecks";
 

@@ -2,7 +2,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { quorumOnly } from "../../pacemaker/model/earlyTakeover";
 import { inputError } from "../../engine/sdk/errorWithoutStack";
-import { findNetworkTestSwitch } from "./networkTest";
 import type { SmtpStackArgs } from "./stackArgs";
 import { assertPlainSwitch } from "./inputChecks";
 
@@ -34,4 +33,10 @@ export function withoutWait<Given extends Meta | undefined>(
   return waitForFencing === false
     ? pulumi.output<Meta | undefined>(meta).apply((given) => ({ ...quorumOnly, ...given }))
     : meta;
+}
+
+/** Returns the input that turns the test off. An Output counts, because it could. */
+export function findNetworkTestSwitch({ healthCheck = true }: SmtpStackArgs): string | undefined {
+  if (typeof healthCheck === "boolean") return healthCheck ? undefined : "healthCheck";
+  return (healthCheck.network ?? true) === true ? undefined : "healthCheck.network";
 }

@@ -20,10 +20,9 @@ import {
   type AgentOwner,
   type BindAgents,
 } from "./agentResources";
-import { deriveFromId } from "./deriveFromId";
+import { deriveFromId, type StackContext } from "./stackContext";
 import { inputError } from "../../engine/sdk/errorWithoutStack";
 import { addressAndMembers } from "./members";
-import type { StackContext } from "./stackContext";
 
 /** Validates the input, unless it is an Output or a Promise. Those are validated once they resolve. */
 export function validateGracePeriod(name: string, given: unknown): void {

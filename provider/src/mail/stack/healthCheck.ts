@@ -15,10 +15,9 @@ import { ColocationConstraint } from "../../resources/constraints/colocationCons
 import type { FloatingIp } from "../../resources/floatingIp/floatingIp";
 import { LocationConstraint } from "../../resources/constraints/locationConstraint";
 import { declareClonedAgent, identifyAgent, lastToStart, type AgentOwner, type BindAgents } from "./agentResources";
-import { deriveFromId } from "./deriveFromId";
+import { deriveFromId, type StackContext } from "./stackContext";
 import { inputError } from "../../engine/sdk/errorWithoutStack";
-import { bindGate } from "./gate";
-import type { StackContext } from "./stackContext";
+import { bindGate } from "./withoutQuorum";
 import type { HealthCheckArgs, SmtpStackArgs } from "./stackArgs";
 import { assertKnownFields, isFromOneTo, secondsOf } from "./inputChecks";
 import { isOutputOrPromise } from "../../engine/sdk/secrets";

@@ -11,16 +11,15 @@ import { assertContentSizes } from "../../resources/files/secretFiles";
 import { SystemdResource } from "../../resources/systemd/systemdResource";
 import { declareAgentFiles } from "./agentResources";
 import { declareAutoDrain, drainSettings, validateAutoDrain } from "./autoDrain";
-import { declareConfiguration } from "./configuration";
+import { declareConfiguration, addressInputs, groupInputs, serviceInputs } from "./stackInputs";
 import { chooseFeatures, warnOfMissingDefaults, withImpliedStandby } from "./defaults";
 import { validateWaitForFencing } from "./earlyTakeover";
-import { validateWaitForQuorum, withGate } from "./gate";
+import { validateWaitForQuorum, withGate } from "./withoutQuorum";
 import { declareGracePeriod, validateGracePeriod } from "./gracePeriod";
 import { declareHealthCheck, validateHealthCheck } from "./healthCheck";
 import { declareRequiredServices, parseRequires } from "./requiredServices";
 import { declareSpool, validateSpool } from "./spool";
 import { smtpPort, stackContext } from "./stackContext";
-import { addressInputs, groupInputs, serviceInputs } from "./stackInputs";
 import type { RequiredServiceArgs, SmtpStackArgs } from "./stackArgs";
 
 /**

@@ -6,14 +6,19 @@ import { spoolNodeFiles } from "../spool/model/nodeFiles";
 import { Primitive } from "../../resources/primitive/primitive";
 import { SynchronizedFiles } from "../../resources/files/synchronizedFiles";
 import { inputError } from "../../engine/sdk/errorWithoutStack";
-import { longerTimeouts, mountTimeouts } from "./longerTimeouts";
-import { declareReplication, replicatedMount } from "./replicatedSpool";
-import type { StackContext } from "./stackContext";
+import { deriveFromId, type StackContext } from "./stackContext";
 import type { RequiredServiceArgs, SpoolArgs } from "./stackArgs";
 import { assertKnownFields } from "./inputChecks";
 import { isOutputOrPromise } from "../../engine/sdk/secrets";
 import { isProperties } from "../../engine/manifest/inputs";
-import { deriveFromId } from "./deriveFromId";
+import { defaultReplicationPort, drbdAgent, replicatedDevice } from "../../pacemaker/model/drbd/names";
+import { Clone } from "../../resources/clone/clone";
+import { ColocationConstraint } from "../../resources/constraints/colocationConstraint";
+import { LocationConstraint } from "../../resources/constraints/locationConstraint";
+import { OrderConstraint } from "../../resources/constraints/orderConstraint";
+import { ReplicatedDisk } from "../../machines/replicatedDisk/replicatedDisk";
+import { parseDuration } from "../../pacemaker/model/duration";
+import type { Timeouts, TimeoutsArgs } from "../../engine/sdk/args";
 
 export const spoolFields: readonly string[] = [
   "device",
@@ -179,4 +184,110 @@ function declaredQueueDirectory(main: Readonly<Record<string, unknown>> | undefi
   return (perNode ? Object.values(perNode) : [value]).map((one) =>
     withoutTrailingSlash(String(one ?? "/var/spool/postfix")),
   );
+}
+
+/**
+ * Returns what the spool mounts. DRBD holds back writes while a lost node is fenced, and with "noatime" Postfix still
+ * greets during that time.
+ */
+function replicatedMount({
+  port = defaultReplicationPort,
+  options = "noatime",
+}: pulumi.Unwrap<SpoolArgs>): Record<"device" | "fstype" | "options", string> {
+  return { device: replicatedDevice(port), fstype: "ext4", options };
+}
+
+/**
+ * The constraints name the mount and not its group. They can therefore exist before the group starts, and outlast a
+ * destroy that the group refuses.
+ */
+function declareReplication(
+  { name, args: { adopt }, connection, ids, parent }: StackContext,
+  { replicate, nodes, port }: SpoolArgs,
+  mount: Primitive,
+): { disk: ReplicatedDisk; constraints: pulumi.Resource[] } {
+  const idWith = (suffix: string): pulumi.Input<string> => deriveFromId(ids.spool, (spool) => `${spool}${suffix}`);
+  const named = (suffix: string) =>
+    [`${name}_spool${suffix}`, { connection, adopt, resourceId: idWith(suffix) }] as const;
+  // The disk depends on the Filesystem resource, whose checks can refuse the spool before any disk is formatted.
+  const disk = new ReplicatedDisk(
+    `${name}_spool_disk`,
+    { connection, resourceId: idWith("_disk"), disk: replicate!, nodes, port },
+    { parent, dependsOn: mount },
+  );
+  const [drbdName, drbdArgs] = named("_drbd");
+  const drbd = new Primitive<string>(
+    drbdName,
+    {
+      ...drbdArgs,
+      agent: drbdAgent,
+      options: {
+        drbd_resource: idWith("_disk"),
+        // By default, a node whose own disk is behind may be promoted while it can read from the other node.
+        adjust_master_score: "0 0 1000 10000",
+        unfence_if_all_uptodate: true,
+      },
+      operations: {
+        monitor: [
+          { role: "Promoted", interval: "15s", timeout: "60s" },
+          { role: "Unpromoted", interval: "16s", timeout: "60s" },
+        ],
+      },
+    },
+    { parent, dependsOn: disk },
+  );
+  const [cloneName, cloneArgs] = named("_drbd-clone");
+  const clone = new Clone(
+    cloneName,
+    { ...cloneArgs, resource: drbd, promotable: true, meta: { "clone-max": 2, notify: true } },
+    { parent },
+  );
+  const [withName, withArgs] = named("-with-drbd");
+  const [afterName, afterArgs] = named("-after-drbd");
+  const constraints: pulumi.Resource[] = [
+    new ColocationConstraint(
+      withName,
+      { ...withArgs, resource: mount, withResource: clone, withResourceRole: "Promoted" },
+      { parent },
+    ),
+    new OrderConstraint(
+      afterName,
+      { ...afterArgs, first: clone, firstAction: "promote", then: mount, thenAction: "start" },
+      { parent },
+    ),
+  ];
+  if (nodes === undefined) return { disk, constraints };
+  const [nodesName, nodesArgs] = named("_drbd-nodes");
+  const rule = pulumi.output(nodes).apply((names) =>
+    [names]
+      .flat()
+      .map((node) => `#uname ne ${node}`)
+      .join(" and "),
+  );
+  const onlyOnNodes = new LocationConstraint(
+    nodesName,
+    { ...nodesArgs, resource: clone, rule, score: "-INFINITY", resourceDiscovery: "never" },
+    { parent },
+  );
+  return { disk, constraints: [...constraints, onlyOnNodes] };
+}
+
+/** The timeouts that the agents Filesystem and IPaddr2 advise. */
+const mountTimeouts = { start: "60s", stop: "60s", monitor: "40s" } as const;
+export const addressTimeouts = { start: "20s", stop: "20s", monitor: "20s" } as const;
+
+/**
+ * Returns those of the given timeouts that exceed the usual ones, or undefined if none does. A short timeout is meant to
+ * speed up Postfix, and would get a node fenced whose unmount takes a little longer.
+ */
+export function longerTimeouts(
+  given: pulumi.Input<TimeoutsArgs | undefined>,
+  usual: Required<Timeouts>,
+): pulumi.Output<Timeouts | undefined> {
+  return pulumi.output(given).apply((timeouts): Timeouts | undefined => {
+    const longer = (["start", "stop", "monitor"] as const)
+      .map((name) => [name, String(timeouts?.[name])] as const)
+      .filter(([name, value]) => (parseDuration(value) ?? 0) > parseDuration(usual[name])!);
+    return longer.length > 0 ? Object.fromEntries(longer) : undefined;
+  });
 }

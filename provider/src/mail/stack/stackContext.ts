@@ -2,7 +2,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { connectionInput, type ConnectionArgs } from "../../engine/sdk/connection";
 import type { HealthCheckArgs, SmtpStackArgs } from "./stackArgs";
-import { deriveFromId } from "./deriveFromId";
 
 export const smtpPort = 25;
 
@@ -73,4 +72,15 @@ export function withFallback<Fallback extends string | undefined>(
 function portsOrDefault(listeningPorts: SmtpStackArgs["listeningPorts"]): pulumi.Input<number[]> {
   if (listeningPorts === undefined) return [smtpPort];
   return pulumi.output(listeningPorts).apply((ports) => ports ?? [smtpPort]);
+}
+
+/**
+ * Derives a value from an id, synchronously if the id is a plain string. The other resources of the program can wait
+ * only for ids that are known when they are constructed, so a plain id must not become an Output.
+ */
+export function deriveFromId<Value>(
+  id: pulumi.Input<string>,
+  derive: (id: string) => Value,
+): Value | pulumi.Output<Value> {
+  return typeof id === "string" ? derive(id) : pulumi.output(id).apply(derive);
 }

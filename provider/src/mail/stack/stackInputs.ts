@@ -1,17 +1,18 @@
 /** Derives the inputs of an SmtpStack's address, service and group from those of the stack. */
 import * as pulumi from "@pulumi/pulumi";
 import { stickiness } from "../../pacemaker/model/markNames";
-import { hotStandbyMeta } from "../model/listening";
+import { hotStandbyMeta, findDeclaredHotStandbyProblems } from "../model/listening";
 import type { FloatingIp, FloatingIpArgs } from "../../resources/floatingIp/floatingIp";
 import { deriveFromReferences } from "../../engine/sdk/reference";
 import type { ResourceGroupArgs } from "../../resources/group/resourceGroup";
 import type { SystemdResource, SystemdResourceArgs } from "../../resources/systemd/systemdResource";
 import { withoutWait } from "./earlyTakeover";
-import { addressTimeouts, longerTimeouts } from "./longerTimeouts";
+import { addressTimeouts, longerTimeouts, type DeclaredSpool } from "./spool";
 import { networkMemberIds, orderMembers } from "./members";
-import type { DeclaredSpool } from "./spool";
 import { withFallback, type StackContext } from "./stackContext";
 import type { SmtpStackArgs } from "./stackArgs";
+import { PostfixConfiguration, type PostfixArgs } from "../configuration/postfixConfiguration";
+import { inputError } from "../../engine/sdk/errorWithoutStack";
 
 /** Returns the inputs that the address and all services have in common. */
 function memberInputs(
@@ -163,4 +164,53 @@ export function hotStandbyInputs({ standby, ip }: SmtpStackArgs): {
     meta: whenHot(hotStandbyMeta) as SystemdResourceArgs["meta"],
     addresses: whenHot(pulumi.output(ip).apply((address) => [address])) as SystemdResourceArgs["addresses"],
   };
+}
+
+// Declares the resource that implements the `postfix` input of an SmtpStack.
+
+export function declareConfiguration(
+  { name, args, connection, ids, prefixedId }: StackContext,
+  postfix: PostfixArgs,
+  required: RequiredServices,
+  options: pulumi.CustomResourceOptions,
+): PostfixConfiguration {
+  return new PostfixConfiguration(
+    `${name}_postfix`,
+    {
+      ...postfix,
+      main: validatedMainParameters(name, args),
+      hotAddresses: hotStandbyInputs(args).addresses,
+      connection,
+      resourceId: prefixedId("_postfix"),
+      service: ids.service,
+      address: ids.ip,
+      unit: args.unit,
+      ...(required.ids.length > 0 && { requires: required.ids }),
+      maxDisruption: args.maxDisruption,
+    },
+    options,
+  );
+}
+
+/**
+ * Returns the declared main.cf parameters. With hot standby, the Output fails if they or the declared master.cf
+ * services rule out hot standby, so the error appears before any node is contacted.
+ */
+function validatedMainParameters(
+  name: string,
+  { postfix, standby, ip }: SmtpStackArgs,
+): NonNullable<SmtpStackArgs["postfix"]>["main"] {
+  if (standby === undefined || standby === "cold") return postfix?.main;
+  const { main, master } = postfix ?? {};
+  return pulumi
+    .all([standby, ip, pulumi.output(main), pulumi.output(master)])
+    .apply(([standbyKind, address, parameters, services]) => {
+      const reasons =
+        standbyKind === "hot" ? findDeclaredHotStandbyProblems(parameters ?? {}, services ?? {}, address) : [];
+      if (reasons.length > 0)
+        throw inputError(
+          `${name}: postfix: Postfix cannot run as a hot standby: ${reasons.join("; ")}. Alternatively, set standby to "cold".`,
+        );
+      return parameters;
+    });
 }

@@ -2,15 +2,13 @@
 import { carryFiles, type CarriedFile } from "./carriedFiles";
 import { describeMoves, planMoves, rewriteConfiguration, rewritePaths } from "./moves";
 import { readNamedFiles } from "./namedFiles";
-import { describeNeeds } from "./needs";
+import { describeNeeds, describeServers } from "./needs";
 import { note } from "./note";
 import { findRelayRisks } from "./relaying";
 import { findSecretSettings } from "./secrets";
 import type { Server } from "./server";
-import { describeServers } from "./servers";
-import { declareSettings, type DeclaredSettings } from "./settings";
+import { declareSettings, defineVariables, type DeclaredSettings } from "./settings";
 import { describeSurroundings } from "./surroundings";
-import { defineVariables } from "./undefinedVariables";
 
 export interface AdoptedPostfix extends DeclaredSettings {
   readonly version: string;

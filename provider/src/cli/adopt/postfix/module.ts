@@ -1,6 +1,13 @@
 /** Prints the TypeScript module that exports an adopted Postfix. */
-import { lineComment, printExport, stringLiteral, templateLiteral, type Code } from "../code";
-import { camelCase, createNameAllocator } from "../names";
+import {
+  lineComment,
+  printExport,
+  stringLiteral,
+  templateLiteral,
+  camelCase,
+  createNameAllocator,
+  type Code,
+} from "../code";
 import type { AdoptedPostfix } from ".";
 import type { CarriedFile } from "./carriedFiles";
 import { formatListing } from "./listing";

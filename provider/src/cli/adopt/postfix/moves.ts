@@ -4,8 +4,7 @@ import { expandReferences, type Values } from "../../../mail/configuration/model
 import type { CarriedFile } from "./carriedFiles";
 import { lookAtFiles } from "./namedFiles";
 import { note, type Note } from "./note";
-import { findReferences } from "./references";
-import { findOwnParts, scopeOf } from "./scopes";
+import { findReferences, findOwnParts, scopeOf } from "./references";
 import { configFolder, type Configuration, type Server } from "./server";
 
 export interface Move {

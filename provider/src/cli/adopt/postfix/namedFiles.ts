@@ -1,11 +1,12 @@
 /** Reads every file that a configuration names, and has Postfix's own tools judge the tables among them. */
+import { isUtf8 } from "node:buffer";
 import { isAuthorityBundle } from "../../../common/distributions";
 import { chooseBuildTool } from "../../../mail/configuration/model/desiredTable";
 import { builtTablePath, isBuiltType, isTextType, type ToolTable } from "../../../mail/configuration/model/maps";
 import { isSnakeoil } from "./debian";
-import { decodeFile } from "./fileText";
 import { findNestedReferences, findReferences, sniParameter, type Reference } from "./references";
 import type { Authors, Configuration, Job, ReadLimits, Server, ServerFile, TableAudit } from "./server";
+import { isBlankOrComment } from "../../../mail/configuration/model/syntax";
 
 /** The files go through one ssh command, and then into the program and into every state of the stack. */
 export const readLimits: ReadLimits = { each: 1024 * 1024, total: 8 * 1024 * 1024 };
@@ -148,4 +149,33 @@ async function askInBatches<Question, Answer>(
     (await ask(batch)).forEach((answer, index) => answers.set(batch[index]!, answer));
   }
   return answers;
+}
+
+/**
+ * Decodes a file as UTF-8. A comment line in another encoding is read as Latin-1. Returns undefined if the file is
+ * binary, or has such bytes in a line that counts.
+ */
+function decodeFile(content: Buffer): string | undefined {
+  if (content.includes(0)) return undefined;
+  if (isUtf8(content)) return content.toString("utf8");
+  const lines = content
+    .toString("latin1")
+    .split("\n")
+    .map((line) => {
+      const bytes = Buffer.from(line, "latin1");
+      return isUtf8(bytes) ? bytes.toString("utf8") : /^[ \t]*#/.test(line) ? line : undefined;
+    });
+  return lines.includes(undefined) ? undefined : lines.join("\n");
+}
+
+/** Turns the entries that begin in these lines into comments, with their continuation lines. The first line is 1. */
+export function commentOutEntries(text: string, lineNumbers: readonly number[]): string {
+  const starts = new Set(lineNumbers);
+  let isInEntry = false;
+  const lines = text.split("\n").map((line, index) => {
+    if (isBlankOrComment(line)) return line;
+    isInEntry = starts.has(index + 1) || (isInEntry && /^[ \t]/.test(line));
+    return isInEntry ? `# ${line}` : line;
+  });
+  return lines.join("\n");
 }

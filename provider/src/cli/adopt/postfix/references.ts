@@ -1,17 +1,57 @@
 /** Finds the files that a Postfix configuration names, also inside other files. */
 import { posix } from "node:path";
 import { ofAnyDistribution } from "../../../common/distributions";
-import { parseMainCf } from "../../../mail/configuration/model/syntax";
-import { findPaths, type TableUse } from "../../../mail/configuration/model/tableUses";
+import { parseMainCf, parseServiceOverrides } from "../../../mail/configuration/model/syntax";
 import {
+  findPaths,
   formatOfUse,
   findIncludes,
   findListUses,
+  type TableUse,
   type TextFormat,
   type TextUse,
-} from "../../../mail/configuration/model/textFormats";
-import { allScopes, findOwnParts, isEnabledIn, valueIn, withoutInlineTables, type Scope } from "./scopes";
+} from "../../../mail/configuration/model/tableUses";
 import { configFolder, type Configuration } from "./server";
+import { namesIn, expandKnownParameter, type Values } from "../../../mail/configuration/model/expansion";
+
+// Lists the values that Postfix's parameters have in main.cf, and in each service that overrides some of them.
+
+export interface Scope {
+  /** The raw values of all parameters, with the defaults. */
+  readonly values: Values;
+  /** The expanded values of the parameters that the configuration sets, and of those that name a table by default. */
+  readonly settings: Values;
+}
+
+/** @param fields the fields of a service, or nothing for main.cf alone */
+export function scopeOf({ main, defaults }: Configuration, fields = ""): Scope {
+  const overrides = parseServiceOverrides(fields);
+  const values = new Map([...defaults, ...main, ...overrides]);
+  const names = [...main.keys(), ...overrides.keys(), "alias_maps", "alias_database"];
+  return { values, settings: new Map(names.map((name) => [name, expandKnownParameter(name, values)])) };
+}
+
+export function allScopes(configuration: Configuration): Scope[] {
+  const services = [...configuration.master.values()].filter((fields) => parseServiceOverrides(fields).size > 0);
+  return ["", ...services].map((fields) => scopeOf(configuration, fields));
+}
+
+/** Returns the expanded value of a parameter, also if it has its default. */
+export const valueIn = ({ values }: Scope, name: string): string => expandKnownParameter(name, values);
+
+export const isEnabledIn = (scope: Scope, name: string): boolean => valueIn(scope, name).toLowerCase() === "yes";
+
+/** Returns the user's own parameters that other values refer to. */
+export function findOwnParts({ main, master, defaults }: Configuration): ReadonlySet<string> {
+  return new Set([...main.values(), ...master.values()].flatMap(namesIn).filter((name) => !defaults.has(name)));
+}
+
+/** Splits a list at its commas, blanks and braces. */
+export const wordsOf = (value: string): string[] => value.split(/[\s,{}]+/).filter(Boolean);
+
+/** Removes the tables that are written into a value, and the URLs with a login, so that no part is taken for a name. */
+export const withoutInlineTables = (value: string): string =>
+  value.replace(/\b(static|inline|randmap):(\{(?:[^{}]|\{[^{}]*\})*\}|[^\s,]*)|(?<=:)\/\/[^\s/]*@[^\s,]*/g, "");
 
 /** `parameter` is the one through which Postfix comes to the file. */
 export interface Reference extends TableUse {

@@ -6,7 +6,7 @@ import { defaultsOnNode, listSituations } from "./defaults";
 import { rewritePaths, type Moves } from "./moves";
 import { readNodeReleases } from "../generatedData";
 import { note, type Note } from "./note";
-import { wordsOf } from "./scopes";
+import { wordsOf } from "./references";
 import type { ServerSettings } from "./server";
 import type { DeclaredSettings } from "./settings";
 

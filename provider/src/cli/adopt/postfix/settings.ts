@@ -4,9 +4,8 @@ import { postfixSchema } from "../../../mail/configuration/schema";
 import { installedParameters, installedServices, layoutParameters } from "./debian";
 import { compareDefaults } from "./defaults";
 import { note, type Note } from "./note";
-import { cyrusFolder } from "./references";
-import { allScopes, valueIn, wordsOf } from "./scopes";
-import { configFolder, type Configuration, type ServerSettings } from "./server";
+import { cyrusFolder, allScopes, valueIn, wordsOf } from "./references";
+import { configFolder, type Configuration, type ServerSettings, type UndefinedVariable } from "./server";
 
 export interface DeclaredSettings {
   /** Null removes what a node may have, and the server does not. */
@@ -126,4 +125,28 @@ function findOwnAddresses(configuration: Configuration): Note[] {
   });
   const name = `Every node calls itself ${valueIn(scopes[0]!, "myhostname")}, as the server does. perNode gives each its own name.`;
   return [note("check", "myhostname", name), ...addresses];
+}
+
+// Defines the variables that the server refers to without defining them. The check of a new node would refuse that.
+
+/** @param secretSettings the parameters and services of whose values no part may be shown */
+export function defineVariables(
+  declared: DeclaredSettings,
+  references: readonly UndefinedVariable[],
+  secretSettings: ReadonlySet<string>,
+): DeclaredSettings {
+  const main = new Map(declared.main);
+  const notes = references
+    .filter(({ user }) => typeof (declared.main.get(user) ?? declared.master.get(user)) === "string")
+    .map(({ user, variable }) => {
+      if (secretSettings.has(user))
+        return note("missing", user, "It refers to a variable that is not defined. Write $$ for a dollar sign.");
+      main.set(variable, "");
+      return note(
+        "changed",
+        variable,
+        `It is declared as empty, because ${user} refers to it and the server does not define it.`,
+      );
+    });
+  return { ...declared, main, notes: [...declared.notes, ...notes] };
 }

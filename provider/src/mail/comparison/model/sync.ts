@@ -5,7 +5,7 @@ import { programOf } from "../../../node/program";
 import { findConfigFolderCommand } from "../../model/instance";
 import type { MainChanges, MasterChanges } from "../../configuration/model/syntax";
 import type { Surroundings } from "./surroundings";
-import { listParameters } from "../../configuration/model/textFormats";
+import { listParameters } from "../../configuration/model/tableUses";
 
 /** The Postfix version, settings and referenced files of one node, as the module postfix.setup prints them. */
 export interface PostfixSetup {

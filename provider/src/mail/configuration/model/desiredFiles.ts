@@ -11,11 +11,9 @@ import { refusalTablePaths, refusalTables } from "./refusals";
 import { withoutTemporarySettings } from "../../../pacemaker/marks/temporarySettings";
 import { findTableTypes, withBuiltPaths, type TableNode } from "./maps";
 import { normalizePem, textForPostfix } from "./declaredText";
-import { visitTextFiles, formatOfTableType } from "./textFormats";
-import { expandMainCf, findTableUses, type TableUse } from "./tableUses";
-import { findRedirects, supportedTypes } from "./tableRedirects";
+import { visitTextFiles, formatOfTableType, expandMainCf, findTableUses, type TableUse } from "./tableUses";
+import { findRedirects, supportedTypes, planTable } from "./desiredTable";
 import { startOfTable, type TableFormat } from "./tableFile";
-import { planTable } from "./desiredTable";
 
 /**
  * The declared value of a main.cf parameter. A list is joined with ", ", null selects Postfix's default, and `perNode`

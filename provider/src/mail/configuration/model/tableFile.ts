@@ -3,8 +3,8 @@ import { createHash } from "node:crypto";
 import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { errorMessage, PacemakerError } from "../../../common/errors";
 import { recoverText } from "../../../common/textEncoding";
-import { hasAddressKeys, normalizeMapText, withAliasColons } from "./mapText";
-import type { TextFormat } from "./textFormats";
+import { hasAddressKeys, normalizeMapText, withAliasColons } from "./declaredText";
+import type { TextFormat } from "./tableUses";
 
 export const maxTableFileBytes = 256 << 20;
 

@@ -1,8 +1,7 @@
 /** The files with which OpenDKIM signs for a MailRelay, and the DNS records of its keys. */
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import { normalizePem } from "../../configuration/model/declaredText";
-import { relayingNetworks } from "./addresses";
-import { linesOf, type DkimDomains, type FileContents, type ServiceFiles } from "./inputs";
+import { relayingNetworks, linesOf, type DkimDomains, type FileContents, type ServiceFiles } from "./inputs";
 
 export const dkimUnit = "opendkim";
 /** RFC 8301 has verifiers ignore a shorter key. */

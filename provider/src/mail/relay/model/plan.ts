@@ -4,14 +4,11 @@ import { parseDuration } from "../../../pacemaker/model/duration";
 import { defaultToleratedPauseMs, timingOf } from "../../../pacemaker/model/timing";
 import type { MainValue } from "../../configuration/model/desiredFiles";
 import type { Expectation } from "../../configuration/model/policy";
-import { parseNetwork } from "./addresses";
-import { findInputProblems, findMachineProblems } from "./checkInputs";
-import { findContradictions } from "./contradictions";
+import { parseNetwork, type FileContents, type GivenPostfix, type MachineInputs, type RelayInputs } from "./inputs";
+import { findInputProblems, findMachineProblems, findContradictions } from "./checkInputs";
 import { dkimFiles, dkimRecords } from "./dkim";
-import { deriveExpectations } from "./expectations";
-import type { FileContents, GivenPostfix, MachineInputs, RelayInputs } from "./inputs";
+import { deriveExpectations, partsOf, type Part } from "./parts";
 import { loginFiles } from "./logins";
-import { partsOf, type Part } from "./parts";
 import { splitList } from "../../configuration/model/syntax";
 
 export type Planned<Plan> = { readonly plan: Plan } | { readonly problems: readonly string[] };

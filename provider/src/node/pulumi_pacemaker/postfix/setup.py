@@ -64,7 +64,7 @@ def read_rollouts(records: str, folder: str) -> Iterator[Dict[str, object]]:
 
 
 def own_name_pattern(names: List[str]) -> str:
-    """The same as `ownNamePattern` in mail/configuration/model/sameValue.ts."""
+    """The same as `ownNamePattern` in mail/comparison/model/sameValue.ts."""
     hosts = sorted({name.partition(".")[0] for name in names} - {"", "localhost"}, key=len, reverse=True)
     return r"(?<![a-z0-9])(?:{})(?![a-z0-9])(?:\.[a-z0-9-]+)*".format("|".join(map(re.escape, hosts)) or "\0")
 

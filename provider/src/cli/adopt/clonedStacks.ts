@@ -13,18 +13,21 @@ import {
   isInHotStandbyClone,
   hotStandbyCloneId,
   matchesStandbyConstraint,
+  desiredCloneBindings,
   type StandbyConstraint,
 } from "../../pacemaker/model/hotStandby";
 import { desiredNetworkConstraints, withNetworkMembers } from "../../pacemaker/model/networkMembers";
 import { primitiveUtilization } from "../../pacemaker/plan/primitive";
 import { hotStandbyMeta } from "../../mail/model/listening";
 import { postfixInstanceOfUnit } from "../../mail/model/instance";
-import { withInputs, type ConvertedObject } from "./declaration";
+import { withInputs, isDeclaration, type ConvertedObject, type Declaration } from "./declaration";
 import { fitDeclaration } from "./fit";
 import type { AgentActions } from "./operations";
 import { describeUndeclaredParts } from "./parts";
 import { asAddressOrService, convertPrimitive, metaOfMember, withoutOperatorMeta } from "./resources";
 import { toTypedValues } from "../../pacemaker/model/typedValues";
+import { findPostfixStacks } from "../../mail/model/stacks";
+import { trailingServices } from "./stack";
 
 /** Objects of the CIB that a stack declares together, instead of one by one. */
 export interface MergedObjects {
@@ -148,4 +151,50 @@ export function asRequiredService(
     isDeepStrictEqual(toTypedValues(clone.declarable), { interleave: true }) &&
     defaultMetaNames.every((name) => name in meta);
   return matches ? { ...withInputs(candidate, { meta }), left: [...candidate.left, ...clone.left] } : undefined;
+}
+
+/**
+ * Finds the clones whose ids, meta attributes and constraints match what `everyNode` creates. Each is declared as a
+ * SystemdResource and a member of the group. Any other clone stays a Primitive, with its Clone and its constraints.
+ *
+ * @param resources the resources of the CIB, each converted separately
+ * @param takenIds the objects that hot stacks declare. Only one stack can declare a service that several require.
+ */
+export function findEveryNodeGroups(
+  cib: Cib,
+  agentActions: AgentActions,
+  resources: readonly ConvertedObject[],
+  takenIds: readonly string[],
+): MergedObjects[] {
+  const declarationsById = indexById(resources.filter(isDeclaration));
+  const declarationOf = (id: string): Declaration | undefined => declarationsById([id])[0];
+  const isInCib = standbyConstraintTest(cib);
+  const declaredIds = new Set(takenIds);
+  return findPostfixStacks(cib).flatMap(({ service }) => {
+    const group = declarationOf(service.group ?? "");
+    const members = [...((group?.inputs.members ?? []) as string[])];
+    const isStack =
+      declarationOf(members[0] ?? "")?.kind === "floatingIp" && declarationOf(service.id)?.kind === "systemdResource";
+    if (!group || !isStack || declaredIds.has(group.id)) return [];
+    declaredIds.add(group.id);
+    const everyNode: string[] = [];
+    const services = findRequiredServices(cib, service.id).flatMap((id) => {
+      const candidate = asRequiredService(cib, cib.primitives.get(id)!, agentActions, []);
+      const isBound = desiredCloneBindings([...everyNode, id], group.id).every(isInCib);
+      if (!candidate || !isBound || declaredIds.has(id)) return [];
+      everyNode.push(id);
+      declaredIds.add(id);
+      const inputs = { ...candidate.inputs, group: group.id, standby: "hot", requiredBy: service.id };
+      return fitDeclaration(id, [{ ...candidate, inputs }]);
+    });
+    if (everyNode.length === 0) return [];
+    const earlier = members.slice(0, members.indexOf(service.id));
+    members.splice(earlier.length - trailingServices(earlier.map(declarationOf)).length, 0, ...everyNode);
+    const constraintIds = desiredCloneBindings(everyNode, group.id).map(({ id }) => id);
+    return {
+      ids: [group.id, ...everyNode, ...everyNode.map(hotStandbyCloneId), ...constraintIds],
+      anchor: group.id,
+      declarations: [...services, { ...group, inputs: { ...group.inputs, members, requires: everyNode, everyNode } }],
+    };
+  });
 }

@@ -9,12 +9,11 @@ import { LocationConstraint } from "../../resources/constraints/locationConstrai
 import { OrderConstraint } from "../../resources/constraints/orderConstraint";
 import type { Primitive } from "../../resources/primitive/primitive";
 import { declareAgent, identifyTask, type AgentOwner } from "./agentResources";
-import { deriveFromId } from "./deriveFromId";
+import { deriveFromId, type StackContext } from "./stackContext";
 import { inputError } from "../../engine/sdk/errorWithoutStack";
-import { findNetworkTestSwitch } from "./networkTest";
+import { findNetworkTestSwitch } from "./earlyTakeover";
 import { addressAndMembers } from "./members";
 import type { SmtpStackArgs } from "./stackArgs";
-import type { StackContext } from "./stackContext";
 import { assertPlainSwitch } from "./inputChecks";
 
 /** @throws RunError if the input is invalid, or does not fit the other inputs. */
