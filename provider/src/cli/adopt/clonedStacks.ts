@@ -1,4 +1,7 @@
-/** Recognizes a hot-standby SmtpStack in a CIB: a Postfix clone, and a floating IP that constraints tie to it. */
+/**
+ * Recognizes the SmtpStacks that have clones in the CIB: a Postfix in hot standby, and one in cold standby that
+ * requires services on every node.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { isMarkedAddress } from "../../pacemaker/marks/earlyTakeover";
 import type { Cib, Primitive } from "../../pacemaker/model/cib";

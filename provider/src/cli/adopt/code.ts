@@ -1,4 +1,4 @@
-/** Prints TypeScript expressions and statements with the layout that Prettier would give them. */
+/** Names variables, and prints TypeScript expressions and statements with the layout that Prettier would give them. */
 
 /**
  * A TypeScript expression: source text that is printed verbatim (such as `mail.resourceId`), an array, or an object. In

@@ -1,4 +1,4 @@
-/** The types that describe how `adopt` declares the objects of a CIB in a program. */
+/** The types that describe how `adopt` declares the objects of a CIB in a program, and helpers for their inputs. */
 
 import { isPcsDuration, parseDuration } from "../../pacemaker/model/duration";
 

@@ -1,6 +1,7 @@
 /**
- * Describes the parts of a CIB object that no input can express. They stay in the cluster, but the program would not
- * recreate them, so it lists them in a comment.
+ * Describes the parts of a CIB object that a program leaves out, so that it can list them in a comment. Some no input
+ * can express. Others a resource agent writes itself: they change with a failover or with the hardware, so a program
+ * that declared them would write stale values back.
  */
 import type { AttributeSet } from "../../pacemaker/model/attributes";
 import type { Clone, Group, ConfiguredOperation, Primitive, Cib } from "../../pacemaker/model/cib";
@@ -78,9 +79,6 @@ export function describeUndeclaredAlertSets(element: XmlElement, ownerSuffix = "
     return sets.filter((set) => set !== declared).flatMap((set) => describeSet(set, ownerSuffix));
   });
 }
-
-// Keeps the values that resource agents write into the CIB themselves out of an adopted program. These values change
-// with a failover or with the hardware, so a program that declared them would write stale values back.
 
 /** Name patterns of the node attributes and cluster properties that agents maintain. */
 const agentValuePatterns: readonly RegExp[] = [

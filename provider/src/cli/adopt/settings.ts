@@ -1,5 +1,5 @@
 /**
- * Converts fencing levels, cluster properties, resource and operation defaults, and node attributes to declarations.
+ * Converts fencing levels, cluster properties, defaults, node attributes, tags, alerts and ACL roles to declarations.
  */
 import type { Cib } from "../../pacemaker/model/cib";
 import { findProperty, propertyNames, withoutOverriddenProperties } from "../../pacemaker/model/propertyNames";
@@ -193,8 +193,6 @@ const referencedSet = (id: string, referrer: string): Undeclared => ({
   id,
   why: `also applies to ${referrer} through an id-ref, which no resource type can declare`,
 });
-
-// Converts the tags, alerts and ACL roles in a CIB to declarations.
 
 const sectionElements = (cib: Cib, section: string, name: string): XmlElement[] =>
   children(child(configurationOf(cib), section), name);

@@ -1,4 +1,4 @@
-/** Recognizes groups of a floating IP and Postfix that can be declared as an SmtpStack. */
+/** Recognizes the groups of a floating IP, required services and Postfix that can be declared as an SmtpStack. */
 import { isDeepStrictEqual } from "node:util";
 import { hasStickiness } from "../../pacemaker/marks/stickiness";
 import type { Cib } from "../../pacemaker/model/cib";

@@ -1,4 +1,4 @@
-/** Recognizes the CIB objects of `gracePeriod` and `autoDrain`, and converts them to these inputs of an SmtpStack. */
+/** Recognizes the CIB objects of the inputs `gracePeriod`, `autoDrain` and `waitForQuorum: false` of an SmtpStack. */
 import { hotStandbyCloneId } from "../../pacemaker/model/hotStandby";
 import type { Lookup } from "../../pacemaker/model/lookup";
 import {

@@ -276,9 +276,6 @@ export function listReferences(value: unknown, name = ""): string[] {
   return [...resourceReferenceInputs, ...idReferenceInputs].includes(name) ? [String(value)] : [];
 }
 
-// Makes the options of an adopted Primitive compile. The SDK has option types for well-known agents, and TypeScript
-// rejects an option that these types do not list.
-
 /** Options that every agent accepts. */
 const commonOptions = ["trace_ra", "trace_file"];
 
@@ -289,6 +286,9 @@ interface CompilableOptions {
 }
 
 /**
+ * Makes the options of a Primitive compile. The SDK has option types for well-known agents, and TypeScript rejects an
+ * option that these types do not list.
+ *
  * Moves the options that the agent's type does not list into a spread object, which TypeScript does not check for
  * excess properties. If the type lists none of the options, TypeScript rejects the spread too, so `isAnyAgent` is set
  * instead.

@@ -56,12 +56,8 @@ function parseIfJson(value: unknown): unknown {
 
 /** Parses and normalizes a connection. Returns undefined if the text is not a JSON object. */
 function parseConnection(json: string): Connection | undefined {
-  try {
-    const value = omitNullsDeep(JSON.parse(json));
-    return isProperties(value) ? (sortKeys(toCamelCaseKeys(value)) as Connection) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = omitNullsDeep(parseIfJson(json));
+  return isProperties(value) ? (sortKeys(toCamelCaseKeys(value)) as Connection) : undefined;
 }
 
 /**

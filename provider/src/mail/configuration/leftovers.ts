@@ -1,4 +1,7 @@
-/** Finds the parameters, services and files that a program has dropped from a Postfix configuration. */
+/**
+ * Reports the parameters, services and files that a program has dropped from a Postfix configuration, and deletes the
+ * files if it has `undoRemoved`.
+ */
 import { holdsUnknown } from "../../engine/lifecycle/schema";
 import { isProperties, type Properties } from "../../engine/manifest/inputs";
 import { postfixFilePaths, resolvePostfixPath } from "./model/desiredFiles";

@@ -1,4 +1,4 @@
-/** Finds out what a rollout changes for Postfix, for the previews and for `maxDisruption`. */
+/** Finds out what a rollout changes for Postfix and what a preview may show of that, and enforces `maxDisruption`. */
 import { z } from "zod";
 import { posix } from "node:path";
 import { pythonCommand } from "../../common/python";
@@ -234,8 +234,6 @@ function listChanges(
     .map(({ makes }): Change => ({ kind: "file", name: makes, what: "rebuilt" }));
   return [...settings, ...tables, ...files, ...rebuilt];
 }
-
-// Decides which files of a Postfix rollout are lookup tables, and which of their entries a preview may show.
 
 export interface Table {
   readonly path: string;

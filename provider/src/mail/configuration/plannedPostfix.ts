@@ -1,4 +1,7 @@
-/** Reads the nodes' Postfix for a comparison that takes the program's declarations into account. */
+/**
+ * Reads the nodes' Postfix as it would be with the program's declarations, to compare the nodes and to find missing
+ * packages.
+ */
 import { declaredMaps } from "./model/declaredTables";
 import { startOfTable } from "./model/tableFile";
 import { observeShared } from "../../pacemaker/cib/cibReader";
@@ -151,7 +154,10 @@ function perNodeValues(configurations: readonly DeclaredPostfix[], nodes: readon
   return new Map(nodes.map((node) => [node, Object.fromEntries(valuesOf(node))]));
 }
 
-/** This is no refusal, because another resource of the same update may install the package. Never throws. */
+/**
+ * Warns of the packages and programs that the declared configuration needs, and that a node lacks. This is no refusal,
+ * because another resource of the same update may install the package. Never throws.
+ */
 export async function warnOfMissingPackages(
   session: ClusterSession,
   resource: string,

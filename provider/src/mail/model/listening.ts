@@ -1,4 +1,4 @@
-/** Checks whether Postfix's settings allow hot standby, and whether Postfix would listen at a floating IP address. */
+/** Finds out from Postfix's settings at which addresses and ports it listens, and whether it can run in hot standby. */
 import { isIP, isIPv6 } from "node:net";
 import { PacemakerError, refusedChange } from "../../common/errors";
 import { sameAddress } from "../../pacemaker/model/network";
@@ -260,8 +260,6 @@ const matchesAddress = (text: string, ip: string): boolean => sameAddress(withou
 
 const interfacesOf = (parameters: Values): string[] => splitList(parameters.get("inet_interfaces") ?? "all");
 
-// Finds the ports on which a master.cf serves SMTP clients.
-
 const portsByName: Readonly<Record<string, number>> = {
   smtp: 25,
   mail: 25,
@@ -271,7 +269,10 @@ const portsByName: Readonly<Record<string, number>> = {
   submission: 587,
 };
 
-/** Leaves out a service that is bound to none of the addresses, such as the one to which a content filter returns mail. */
+/**
+ * Returns the ports on which a master.cf serves SMTP clients. Leaves out a service that is bound to none of the addresses,
+ * such as the one to which a content filter returns mail.
+ */
 export function findSmtpPorts(masterCf: string, addresses: readonly string[]): number[] {
   return [...parseMasterCf(masterCf)].flatMap(([key, fields]) => {
     const [, host, name = ""] = /^(?:\[?(.*?)\]?:)?([^:]+)\/inet$/.exec(key) ?? [];

@@ -1,4 +1,7 @@
-/** The MailRelay component: it declares a Cluster, an SmtpStack, and the files of OpenDKIM and Dovecot. */
+/**
+ * The MailRelay component. It runs the plan on its inputs, which may be Outputs, and declares a Cluster, an SmtpStack,
+ * and the files of OpenDKIM and Dovecot.
+ */
 import * as pulumi from "@pulumi/pulumi";
 import { dkimService, dkimUnit } from "./model/dkim";
 import type { FileContents, ServiceFiles, MachineInputs, RelayInputs } from "./model/inputs";

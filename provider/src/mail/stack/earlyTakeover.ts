@@ -35,7 +35,7 @@ export function withoutWait<Given extends Meta | undefined>(
     : meta;
 }
 
-/** Returns the input that turns the test off. An Output counts, because it could. */
+/** Returns the input that turns the health check's network test off. An Output counts, because it could. */
 export function findNetworkTestSwitch({ healthCheck = true }: SmtpStackArgs): string | undefined {
   if (typeof healthCheck === "boolean") return healthCheck ? undefined : "healthCheck";
   return (healthCheck.network ?? true) === true ? undefined : "healthCheck.network";

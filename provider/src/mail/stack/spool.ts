@@ -1,4 +1,7 @@
-/** Validates the `spool` input of an SmtpStack, and declares the resources that implement it. */
+/**
+ * Validates the `spool` input of an SmtpStack, and declares the resources that implement it: the mount and, with
+ * `replicate`, the disk, DRBD's promotable clone, and their constraints.
+ */
 import * as pulumi from "@pulumi/pulumi";
 import { postfixInstanceOfUnit } from "../model/instance";
 import { defaultQueueDirectory, filesystemAgent, withoutTrailingSlash } from "../spool/model/locate";

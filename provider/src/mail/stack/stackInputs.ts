@@ -1,4 +1,4 @@
-/** Derives the inputs of an SmtpStack's address, service and group from those of the stack. */
+/** Derives the inputs of an SmtpStack's address, service, configuration and group from those of the stack. */
 import * as pulumi from "@pulumi/pulumi";
 import { stickiness } from "../../pacemaker/model/markNames";
 import { hotStandbyMeta, findDeclaredHotStandbyProblems } from "../model/listening";
@@ -165,8 +165,6 @@ export function hotStandbyInputs({ standby, ip }: SmtpStackArgs): {
     addresses: whenHot(pulumi.output(ip).apply((address) => [address])) as SystemdResourceArgs["addresses"],
   };
 }
-
-// Declares the resource that implements the `postfix` input of an SmtpStack.
 
 export function declareConfiguration(
   { name, args, connection, ids, prefixedId }: StackContext,

@@ -2,13 +2,12 @@
 import { carryFiles, type CarriedFile } from "./carriedFiles";
 import { describeMoves, planMoves, rewriteConfiguration, rewritePaths } from "./moves";
 import { readNamedFiles } from "./namedFiles";
-import { describeNeeds, describeServers } from "./needs";
+import { describeNeeds, describeServers, describeSurroundings } from "./needs";
 import { note } from "./note";
 import { findRelayRisks } from "./relaying";
 import { findSecretSettings } from "./secrets";
 import type { Server } from "./server";
 import { declareSettings, defineVariables, type DeclaredSettings } from "./settings";
-import { describeSurroundings } from "./surroundings";
 
 export interface AdoptedPostfix extends DeclaredSettings {
   readonly version: string;

@@ -1,4 +1,7 @@
-/** Finds the files that a Postfix configuration names, also inside other files. */
+/**
+ * Finds the values that Postfix's parameters have in main.cf and in each service, and the files that they name, also
+ * inside other files.
+ */
 import { posix } from "node:path";
 import { ofAnyDistribution } from "../../../common/distributions";
 import { parseMainCf, parseServiceOverrides } from "../../../mail/configuration/model/syntax";
@@ -13,8 +16,6 @@ import {
 } from "../../../mail/configuration/model/tableUses";
 import { configFolder, type Configuration } from "./server";
 import { namesIn, expandKnownParameter, type Values } from "../../../mail/configuration/model/expansion";
-
-// Lists the values that Postfix's parameters have in main.cf, and in each service that overrides some of them.
 
 export interface Scope {
   /** The raw values of all parameters, with the defaults. */

@@ -127,9 +127,11 @@ function findOwnAddresses(configuration: Configuration): Note[] {
   return [note("check", "myhostname", name), ...addresses];
 }
 
-// Defines the variables that the server refers to without defining them. The check of a new node would refuse that.
-
-/** @param secretSettings the parameters and services of whose values no part may be shown */
+/**
+ * Defines the variables that the server refers to without defining them. The check of a new node would refuse that.
+ *
+ * @param secretSettings the parameters and services of whose values no part may be shown
+ */
 export function defineVariables(
   declared: DeclaredSettings,
   references: readonly UndefinedVariable[],

@@ -1,4 +1,7 @@
-/** Decides whether a parameter or a service means the same on two nodes, whatever its spelling. */
+/**
+ * Decides whether a parameter, a service or a file means the same on two nodes, whatever its spelling, the node's own
+ * name, or what the node's release of Debian has installed.
+ */
 import { X509Certificate } from "node:crypto";
 import { effectiveValueOf } from "./versionDefaults";
 import { parseServiceOverrides } from "../../configuration/model/syntax";
@@ -104,8 +107,9 @@ export function isSameFile(path: string, a: PostfixSetup, b: PostfixSetup): bool
 }
 
 /**
- * These are the system's authorities, generated Diffie-Hellman parameters, a placeholder certificate with its key, and
- * the tables that the package derives from other settings.
+ * Whether each machine has a content of its own in the file, so that only its absence is a difference. These files are
+ * the system's authorities, generated Diffie-Hellman parameters, a placeholder certificate with its key, and the tables
+ * that the package derives from other settings.
  */
 export function isOwnFile(path: string, setup: PostfixSetup): boolean {
   const { effective, files } = setup;
@@ -135,7 +139,8 @@ function isPlaceholder(pem: string, { placeholder }: Distribution, setup: Postfi
   }
 }
 
-// What the Postfix packages of Debian 12 and 13 install differently. A value that somebody has changed is not covered.
+// The rest of this file has what the Postfix packages of Debian 12 and 13 install differently. A value that somebody has
+// changed is not covered.
 
 const [caFolder] = debian.authorityFolders;
 const [caBundle] = debian.authorityBundles;

@@ -1,4 +1,7 @@
-/** Compares the Postfix of the nodes. Previews, the refusal of a first update, `lint` and `explain` all use this. */
+/**
+ * Compares the Postfix of the nodes, and describes each difference without anything that may be a password. Previews,
+ * the refusal of a first update, `lint` and `explain` all use this.
+ */
 import { X509Certificate } from "node:crypto";
 import { printableName } from "../../../common/toolOutput";
 import {
@@ -162,8 +165,6 @@ function mayBeUnrecordedPerNode(name: string, { main, indirect, rollouts }: Post
   );
 }
 
-// Describes a node's parameter, service or file for a message, without anything that may be a password.
-
 const hiddenValue = "a value that is not shown";
 
 /** Returns the parameters whose values are not shown for any of the nodes. */
@@ -205,28 +206,18 @@ function describeCertificate(pem: string | undefined): string | undefined {
   }
 }
 
-// Lists the accounts, authorities and next hops by which nodes are compared. A node that does not use one takes no part.
-
-export interface SurroundingAspect {
-  readonly subject: string;
-  /** How to end a difference, which no input of the program does. */
-  readonly advice: string;
-  readonly concerns: (setup: PostfixSetup) => boolean;
-  readonly isSame: (a: PostfixSetup, b: PostfixSetup) => boolean;
-  readonly describe: (setup: PostfixSetup) => string;
-}
-
 /** Describes what a node has. Undefined means that the node takes no part. */
 type StateOf = (setup: PostfixSetup) => string | undefined;
 
 const maxAccountsShown = 20;
 
-const listSurroundingAspects = (setups: readonly PostfixSetup[]): SurroundingAspect[] =>
+/** Lists the accounts, authorities and next hops. A node that does not use one takes no part. */
+const listSurroundingAspects = (setups: readonly PostfixSetup[]): Aspect[] =>
   [listAccounts, listAuthorities, listNextHops].flatMap((list) =>
     list(setups).sort((a, b) => a.subject.localeCompare(b.subject, "en")),
   );
 
-const aspect = (subject: string, advice: string, stateOf: StateOf): SurroundingAspect => ({
+const aspect = (subject: string, advice: string, stateOf: StateOf): Aspect => ({
   subject,
   advice,
   concerns: (setup) => stateOf(setup) !== undefined,
@@ -235,7 +226,7 @@ const aspect = (subject: string, advice: string, stateOf: StateOf): SurroundingA
 });
 
 /** The accounts that the same nodes lack share one line, because a server may have hundreds. */
-function listAccounts(setups: readonly PostfixSetup[]): SurroundingAspect[] {
+function listAccounts(setups: readonly PostfixSetup[]): Aspect[] {
   const stateOf =
     (key: string): StateOf =>
     ({ surroundings }) => {
@@ -261,7 +252,7 @@ function listAccounts(setups: readonly PostfixSetup[]): SurroundingAspect[] {
   });
 }
 
-function listAuthorities(setups: readonly PostfixSetup[]): SurroundingAspect[] {
+function listAuthorities(setups: readonly PostfixSetup[]): Aspect[] {
   const own = setups.flatMap(({ surroundings }) =>
     Object.entries(surroundings?.authorities ?? {}).flatMap(([program, trust]) =>
       Object.entries(trust.own).map(([key, authority]) => ({ program, key, authority })),
@@ -281,7 +272,7 @@ function listAuthorities(setups: readonly PostfixSetup[]): SurroundingAspect[] {
   return [...new Map(aspects).values()];
 }
 
-function listNextHops(setups: readonly PostfixSetup[]): SurroundingAspect[] {
+function listNextHops(setups: readonly PostfixSetup[]): Aspect[] {
   const names = new Map(
     setups.flatMap(({ surroundings }) =>
       Object.entries(surroundings?.hosts ?? {}).flatMap(([key, { name }]) => (name ? [[key, name] as const] : [])),

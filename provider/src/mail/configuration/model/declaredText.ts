@@ -1,12 +1,15 @@
-/** Turns the declared content of a file into the text that Postfix must get in order to read it as it was meant. */
+/**
+ * Turns the declared content of a file into the text that Postfix must get in order to read it as it was meant. No
+ * function here adds or removes a line that an editor shows, so line numbers stay valid.
+ */
 import { PacemakerError } from "../../../common/errors";
 import { recoverText } from "../../../common/textEncoding";
 import type { DesiredFile } from "../../../pacemaker/model/files";
 import type { TextFormat } from "./tableUses";
 import { isBlankOrComment } from "./syntax";
 
-// Replaces the line ends and spaces that an editor shows as such, but that Postfix reads as part of a word. Text
-// without them is returned as it is, also with CRLF.
+// The functions below replace the line ends and spaces that an editor shows as such, but that Postfix reads as part of a
+// word. Text without them is returned as it is, also with CRLF.
 
 /** Matches a run of spaces of any kind, such as U+00A0, and of the characters without a width that come with them. */
 const blank = String.raw`[\t\p{Zs}\u200B\u2060\uFEFF]`;
@@ -111,9 +114,6 @@ export function textForPostfix(resource: string, file: DesiredFile, format: Text
 
 /** Returns a key or a certificate as OpenSSL reads it. A lost character can only be outside of its PEM blocks. */
 export const normalizePem = (given: string): string => `${withPlainLines(recoverText(given).text, "text").trimEnd()}\n`;
-
-// Prepares the text of a lookup table for the nodes. No function here adds or removes a line that an editor shows, so
-// line numbers stay valid.
 
 /** Most tables have none of these, and a table can have millions of lines. */
 const unusualSeparator = /[^\t\n -~\r]|\r(?!\n)/;

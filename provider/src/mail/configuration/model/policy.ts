@@ -1,4 +1,7 @@
-/** The policy that a program states with `expect` and `accept`, in the form in which the nodes read it. */
+/**
+ * What the trial of a change expects: the policy that a program states with `expect` and `accept`, in the form in which
+ * the nodes read it, and which of the servers that Postfix depends on must answer.
+ */
 import type { TimeoutScale } from "../../../common/timeoutFactor";
 import type { DesiredFile, ObservedFiles } from "../../../pacemaker/model/files";
 import { programOf } from "../../../node/program";

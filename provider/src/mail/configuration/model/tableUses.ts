@@ -1,4 +1,7 @@
-/** Finds the lookup tables and other files that main.cf and master.cf refer to. */
+/**
+ * Finds the lookup tables and other files that main.cf and master.cf refer to, and the format in which Postfix reads
+ * each.
+ */
 import { posix } from "node:path";
 import { parseMainCf, parseMasterCf } from "./syntax";
 import { listScopes, expandKnownParameter } from "./expansion";

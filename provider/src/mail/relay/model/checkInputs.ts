@@ -1,4 +1,7 @@
-/** Finds the invalid inputs of a MailRelay. Programs load no zod, so these checks are plain functions. */
+/**
+ * Finds the inputs of a MailRelay that are invalid or contradict each other. Programs load no zod, so these checks are
+ * plain functions.
+ */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { parseDuration } from "../../../pacemaker/model/duration";
@@ -19,8 +22,6 @@ import { readDkimKey, shortestKeyBits } from "./dkim";
 import { resolvePostfixPath, type MainValue } from "../../configuration/model/desiredFiles";
 import type { Part } from "./parts";
 import { haveSameWords } from "../../configuration/model/syntax";
-
-// Finds the inputs of a MailRelay that are valid alone, and contradict each other.
 
 const isSameValue = (given: MainValue, own: string): boolean =>
   (typeof given === "string" || Array.isArray(given)) && haveSameWords([given].flat().join(" "), own);

@@ -1,4 +1,7 @@
-/** The inputs of a MailRelay, once their values are known. mail/relay/relayArgs.ts describes them. */
+/**
+ * The inputs of a MailRelay once their values are known, and the parsers of their host names, networks and next hops.
+ * mail/relay/relayArgs.ts describes the inputs.
+ */
 import { isIP, isIPv6 } from "node:net";
 import type { MainValue } from "../../configuration/model/desiredFiles";
 import { canonicalAddress, networkKey } from "../../../pacemaker/model/network";

@@ -1,4 +1,4 @@
-/** What each input of a MailRelay adds to Postfix's configuration. */
+/** What each input of a MailRelay adds to Postfix's configuration, and the expectations that follow from the inputs. */
 import { BlockList, isIPv6 } from "node:net";
 import {
   formatNextHop,
@@ -195,8 +195,6 @@ export function partsOf(inputs: RelayInputs): Part[] {
   ].flat();
 }
 
-// The expectations that follow from the inputs of a MailRelay. None depends on a single recipient.
-
 /** The first of `OUTSIDERS` in relaying.py. */
 const outsider = "192.88.99.113";
 const sender = "someone@client.example";
@@ -220,7 +218,10 @@ function hasOutsider({ ip, prefix }: Network): boolean {
   return network.check(outsider);
 }
 
-/** A relay whose policy `postfix` changes has none, because only the program knows what it is meant to do. */
+/**
+ * No expectation depends on a single recipient. A relay whose policy `postfix` changes has none, because only the program
+ * knows what it is meant to do.
+ */
 export function deriveExpectations(inputs: RelayInputs): Expectation[] {
   const { relayFrom = [], smarthost, submission, inbound = {}, transports = {}, postfix = {} } = inputs;
   if (hasOwnPolicy(postfix)) return [];

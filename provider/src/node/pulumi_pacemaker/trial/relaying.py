@@ -10,7 +10,7 @@ from pulumi_pacemaker.postfix.configuration import Service, has_ipv4, items, lab
 from pulumi_pacemaker.trial.questions import Envelope, Questions
 
 # These are reserved and not in use. An address for documentation would not do, because examples put it into mynetworks.
-# `outsider` in mail/relay/model/expectations.ts is the first.
+# `outsider` in mail/relay/model/parts.ts is the first.
 OUTSIDERS = {4: "192.88.99.113", 6: "2001:2::113"}
 FOREIGN_SENDER, FOREIGN_RECIPIENT = "someone@outsider.example", "someone@elsewhere.example"
 # By the IP version: no site has a network with a shorter prefix.
