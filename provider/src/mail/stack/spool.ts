@@ -4,7 +4,7 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 import { postfixInstanceOfUnit } from "../model/instance";
-import { defaultQueueDirectory, filesystemAgent, withoutTrailingSlash } from "../spool/model/locate";
+import { defaultQueueDirectory } from "../spool/model/locate";
 import { spoolNodeFiles } from "../spool/model/nodeFiles";
 import { Primitive } from "../../resources/primitive/primitive";
 import { SynchronizedFiles } from "../../resources/files/synchronizedFiles";
@@ -22,6 +22,7 @@ import { OrderConstraint } from "../../resources/constraints/orderConstraint";
 import { ReplicatedDisk } from "../../machines/replicatedDisk/replicatedDisk";
 import { parseDuration } from "../../pacemaker/model/duration";
 import type { Timeouts, TimeoutsArgs } from "../../engine/sdk/args";
+import { filesystemAgent, withoutTrailingSlash } from "../../pacemaker/model/agent";
 
 export const spoolFields: readonly string[] = [
   "device",
