@@ -15,7 +15,7 @@ import {
   hiddenValue,
   type SettingChange,
   type SettingTexts,
-} from "./model/settingChanges";
+} from "./model/secretSettings";
 import { disruptionError, effectiveDisruptionLimit } from "../../engine/preview/disruption/error";
 import { exceedsLimit } from "../../engine/preview/effects";
 import {

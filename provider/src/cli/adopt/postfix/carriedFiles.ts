@@ -9,11 +9,12 @@ import { builtTablePath, isBuiltType } from "../../../mail/configuration/model/m
 import { formatOfTableType } from "../../../mail/configuration/model/tableUses";
 import { existingFolders, isSnakeoil } from "./debian";
 import { commentOutEntries, maxForeignReferences, readLimits, type NamedFile } from "./namedFiles";
-import { describeJobs, explainMaintained } from "./maintainedFiles";
 import { note, type Note } from "./note";
 import { sniParameter } from "./references";
 import { isSecretFile } from "./secrets";
 import type { ReadFile } from "./server";
+import { isVariableData } from "../../../mail/configuration/model/maintainedTables";
+import { maintainedTablesSection } from "../../../pacemaker/model/files";
 
 /**
  * Pulumi passes a stack's whole configuration to the program in one environment variable, which Linux limits to 128
@@ -219,4 +220,22 @@ function findSurplusSecrets(files: readonly CarriedFile[]): CarriedFile[] {
     .filter(({ isSecret }) => isSecret)
     .sort((a, b) => sizeOf(a) - sizeOf(b))
     .filter((file) => (total += sizeOf(file)) > maxSecretBytes);
+}
+
+/** Returns the note for a table that a program maintains. A declared copy would become outdated, and replace the newer one. */
+function explainMaintained({ path, jobs = [] }: Pick<NamedFile, "path" | "jobs">): Note | undefined {
+  const writers = jobs.filter(({ isWriter }) => isWriter).map(({ job }) => job);
+  if (writers.length === 0 && !isVariableData(path)) return undefined;
+  return note(
+    "missing",
+    path,
+    `${writers.join(", ") || "A program"} probably maintains it, so a copy would become outdated. ` +
+      `Provide it on each node, as in ${maintainedTablesSection}.`,
+  );
+}
+
+/** Returns the notes for a file that goes into the program, although a job names it. */
+function describeJobs({ path, jobs = [] }: NamedFile): Note[] {
+  const advice = `If that job rewrites it, remove it from the module, and see ${maintainedTablesSection}.`;
+  return jobs.length === 0 ? [] : [note("check", path, `${jobs.map(({ job }) => job).join(", ")} names it. ${advice}`)];
 }
