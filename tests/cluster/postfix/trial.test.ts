@@ -14,7 +14,7 @@ import {
   type MasterChanges,
 } from "../../../provider/src/mail/configuration/model/syntax";
 import { postfixTrial } from "../../../provider/src/mail/configuration/trial";
-import type { ServerExpectation } from "../../../provider/src/mail/configuration/model/policy";
+import type { ServerExpectation } from "../../../provider/src/mail/configuration/model/expectation";
 import { postfixConfiguration } from "../../support/provider";
 import { bringUp, eventually, linesInLogs, oneSuite, onNode } from "../../../harness/cluster";
 import { startRun } from "../../support/deployment";

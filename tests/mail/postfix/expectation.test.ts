@@ -3,7 +3,7 @@ import test from "node:test";
 import type { FilesNode } from "../../../provider/src/engine/files/inspect";
 import { KnownProgram } from "../../../provider/src/engine/manifest/knownProgram";
 import { packageAgent } from "../../../provider/src/pacemaker/model/healthCheck";
-import { expectServers, type TrialSituation } from "../../../provider/src/mail/configuration/model/policy";
+import { expectServers, type TrialSituation } from "../../../provider/src/mail/configuration/model/expectation";
 import { findServerProviders } from "../../../provider/src/mail/configuration/servers";
 
 const nodes: Record<string, string[]> = { here: ["node-01"], elsewhere: ["node-02"] };

@@ -56,7 +56,7 @@ import { reportingLeftovers } from "../../resources/files/leftovers";
 import { warnOfRefusingHops } from "../intake/refusingHops";
 import { postfixChecks } from "./checks";
 import { postfixTrial } from "./trial";
-import { expectServers, expectFilePath, planExpectFile, type ServerExpectation } from "./model/policy";
+import { expectFilePath, planExpectFile } from "./model/policy";
 import type { PostfixConfigurationArgs, PostfixConfigurationOutputs } from "./postfixConfiguration";
 import { maxDisruptionSchema } from "../../resources/commonSchema";
 import type { ResourceType } from "../../engine/lifecycle/resourceType";
@@ -83,6 +83,7 @@ import type { ClusterStatus } from "../../pacemaker/model/status";
 import { readersOfFiles } from "../model/fileReaders";
 import { hasPostfixOfUnit } from "../model/stacks";
 import { findHiddenSettings, type DeclaredSettings } from "./model/secretSettings";
+import { expectServers, type ServerExpectation } from "./model/expectation";
 
 const schema = inputsOf<PostfixConfigurationArgs>()({
   connection,

@@ -6,7 +6,7 @@ import { primitivesDeclared } from "../../engine/manifest/queries";
 import { isAddressAgent } from "../../pacemaker/model/addresses";
 import { isPackageAgent } from "../../pacemaker/model/healthCheck";
 import { postfixInstanceOfUnit } from "../model/instance";
-import type { TrialSituation } from "./model/policy";
+import type { TrialSituation } from "./model/expectation";
 
 /** Returns the program's addresses, and each primitive that is not an address, a fence device, Postfix or our agent. */
 export function findServerProviders(

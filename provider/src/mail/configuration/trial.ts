@@ -4,9 +4,10 @@ import type { TrialFinding, Trial } from "../../engine/files/trial";
 import type { Warn } from "../../common/reporter";
 import type { TimeoutScale } from "../../common/timeoutFactor";
 import { instanceOfConfigFolder, postfixServiceNames } from "../model/instance";
-import type { ServerExpectation, StatedPolicy } from "./model/policy";
+import type { StatedPolicy } from "./model/policy";
 import { longPythonCommand, pythonCommand } from "../../common/python";
 import { programOf } from "../../node/program";
+import type { ServerExpectation } from "./model/expectation";
 
 /** The wording for each external server that Postfix may depend on, keyed by the `subject` of the finding. */
 const serverDescriptions: Readonly<Record<string, string>> = {

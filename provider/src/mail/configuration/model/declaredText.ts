@@ -97,24 +97,6 @@ function plainValue(value: string, mayBeList: boolean): string {
   });
 }
 
-/**
- * Returns the content for the nodes. A file that Postfix reads correctly as it is does not change.
- *
- * @param isMap Whether the file is in `maps`, which lose their shared indentation in every format.
- * @throws PacemakerError (validation) if the content is not text any more.
- */
-export function textForPostfix(resource: string, file: DesiredFile, format: TextFormat, isMap = false): string {
-  const { text, problem } = recoverText(file.content);
-  if (problem !== undefined)
-    throw new PacemakerError("validation", `${resource}: the content of ${file.path} ${problem}. Nothing was changed.`);
-  return isMap || format === "table" || format === "patterns"
-    ? normalizeMapText(text, format)
-    : withPlainSeparators(withPlainLines(text, format), format);
-}
-
-/** Returns a key or a certificate as OpenSSL reads it. A lost character can only be outside of its PEM blocks. */
-export const normalizePem = (given: string): string => `${withPlainLines(recoverText(given).text, "text").trimEnd()}\n`;
-
 /** Most tables have none of these, and a table can have millions of lines. */
 const unusualSeparator = /[^\t\n -~\r]|\r(?!\n)/;
 
@@ -195,3 +177,21 @@ export function withAliasColons(content: string): string {
 export function hasAddressKeys(content: string): boolean {
   return [...namesWithoutColon(content.split("\n")).values()].some((name) => name.includes("@"));
 }
+
+/**
+ * Returns the content for the nodes. A file that Postfix reads correctly as it is does not change.
+ *
+ * @param isMap Whether the file is in `maps`, which lose their shared indentation in every format.
+ * @throws PacemakerError (validation) if the content is not text any more.
+ */
+export function textForPostfix(resource: string, file: DesiredFile, format: TextFormat, isMap = false): string {
+  const { text, problem } = recoverText(file.content);
+  if (problem !== undefined)
+    throw new PacemakerError("validation", `${resource}: the content of ${file.path} ${problem}. Nothing was changed.`);
+  return isMap || format === "table" || format === "patterns"
+    ? normalizeMapText(text, format)
+    : withPlainSeparators(withPlainLines(text, format), format);
+}
+
+/** Returns a key or a certificate as OpenSSL reads it. A lost character can only be outside of its PEM blocks. */
+export const normalizePem = (given: string): string => `${withPlainLines(recoverText(given).text, "text").trimEnd()}\n`;
