@@ -23,7 +23,7 @@ import { inputError } from "../../engine/sdk/errorWithoutStack";
 import { isOutputOrPromise } from "../../engine/sdk/secrets";
 
 /** Neither plan is marked as a secret, although the tables and files of `mail` have secrets. */
-export interface RelayPlans {
+interface RelayPlans {
   /** It is known in a preview even if a password or a certificate is not. */
   readonly machines: pulumi.Output<MachinePlan>;
   readonly mail: pulumi.Output<MailPlan>;
