@@ -66,7 +66,7 @@ function enumerationsIn(program: ts.Program, folder: string): Map<string, string
   const checker = program.getTypeChecker();
   const found = program
     .getSourceFiles()
-    .filter(({ fileName }) => fileName.startsWith(`${folder}/sdk`))
+    .filter(({ fileName }) => fileName.startsWith(`${folder}/engine/sdk`))
     .flatMap(({ statements }) => statements.filter(ts.isTypeAliasDeclaration))
     .flatMap(({ name }) => {
       const type = checker.getTypeAtLocation(name);

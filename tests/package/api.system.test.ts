@@ -57,7 +57,7 @@ test("the report shows a removed input, and a changed output whose type is not e
 
   const input = "nic?: pulumi.Input<string | undefined>;";
   const output = "activeNode: string | undefined;";
-  const file = join(copy, "dist/sdk/floatingIp.d.ts");
+  const file = join(copy, "dist/resources/floatingIp/floatingIp.d.ts");
   writeFileSync(file, readFileSync(file, "utf8").replace(input, "").replace(output, "activeNode: number;"));
   assert.deepEqual(changedLines(original, apiReport(copy, library)).sort(), [
     "+ activeNode: number;",
