@@ -1,5 +1,5 @@
 /** Recognizes the CIB objects of a health check, and converts them to the `healthCheck` input of an SmtpStack. */
-import { validateHealthCheck } from "../../mail/stack/healthCheck";
+import { healthCheckRules } from "../../mail/stack/model/validValues";
 import {
   defaultCheckPort,
   healthCheckBanConstraint,
@@ -100,12 +100,7 @@ export function asHealthCheck(
 }
 
 function areValidSettings(settings: Inputs): boolean {
-  try {
-    validateHealthCheck("", settings);
-    return true;
-  } catch {
-    return false;
-  }
+  return Object.entries(healthCheckRules).every(([field, [, isValid]]) => isValid(settings[field]));
 }
 
 /** The start and stop timeout in the metadata of our agents. */

@@ -14,7 +14,7 @@ import {
 } from "../../pacemaker/model/stackAgents";
 import { findAgentObjects } from "./agentObjects";
 import type { Declaration, Inputs } from "./declaration";
-import { isFromOneTo } from "../../mail/stack/inputChecks";
+import { isFromOneTo } from "../../mail/stack/model/validValues";
 import { gateConstraintIds, gateConstraints, gateInputs, gateLocations } from "../../pacemaker/model/gate";
 
 export interface AdoptedAgents {

@@ -10,7 +10,7 @@ import { spoolFields } from "../../mail/stack/spool";
 import { configuredConnection } from "./configuration";
 import { schema } from "./schema";
 import type { PluginConfig } from "./service";
-import { healthCheckFields } from "../../mail/stack/healthCheck";
+import { healthCheckFields } from "../../mail/stack/model/validValues";
 
 /** Returns the names of the fields of an input. The call does not compile if one is missing. */
 const fieldsOf = <Input>(fields: Record<keyof NonNullable<Input>, true>): string[] => Object.keys(fields);

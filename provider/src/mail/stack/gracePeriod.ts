@@ -1,6 +1,6 @@
 /** Validates the `gracePeriod` input of an SmtpStack, and declares the resources that implement it. */
 import * as pulumi from "@pulumi/pulumi";
-import { isFromOneTo, secondsOf } from "./inputChecks";
+import { isFromOneTo, secondsOf } from "./model/validValues";
 import { isOutputOrPromise } from "../../engine/sdk/secrets";
 import { packageAgent } from "../../pacemaker/model/healthCheck";
 import {

@@ -19,25 +19,10 @@ import { deriveFromId, type StackContext } from "./stackContext";
 import { inputError } from "../../engine/sdk/errorWithoutStack";
 import { bindGate } from "./withoutQuorum";
 import type { HealthCheckArgs, SmtpStackArgs } from "./stackArgs";
-import { assertKnownFields, isFromOneTo, secondsOf } from "./inputChecks";
+import { assertKnownFields } from "./inputChecks";
 import { isOutputOrPromise } from "../../engine/sdk/secrets";
 import { isProperties } from "../../engine/manifest/inputs";
-
-const isValidDuration = (value: unknown): boolean => isFromOneTo(3600, secondsOf(value));
-
-const expectedDuration = `a time in whole seconds from "1s" to "1h"`;
-
-/** For each field of `healthCheck`: the expected value in words, for the error message, and its validator. */
-const fieldRules: Readonly<Record<keyof HealthCheckArgs, readonly [string, (value: unknown) => boolean]>> = {
-  interval: [expectedDuration, isValidDuration],
-  timeout: [expectedDuration, isValidDuration],
-  failures: ["a whole number from 1 to 100", (value) => isFromOneTo(100, value)],
-  port: ["a TCP port from 1 to 65535", (value) => isFromOneTo(65535, value)],
-  acceptsMail: ["true or false", (value) => typeof value === "boolean"],
-  network: ["true or false", (value) => typeof value === "boolean"],
-};
-
-export const healthCheckFields = Object.keys(fieldRules);
+import { healthCheckRules, healthCheckFields } from "./model/validValues";
 
 /**
  * Validates the `healthCheck` input. Fields that are Outputs or Promises are skipped; they are validated once they
@@ -53,7 +38,7 @@ export function validateHealthCheck(name: string, given: unknown): void {
     );
   assertKnownFields(name, "healthCheck", given, healthCheckFields);
   for (const [field, value] of Object.entries(given)) {
-    const [expected, isValid] = fieldRules[field as keyof HealthCheckArgs];
+    const [expected, isValid] = healthCheckRules[field]!;
     if (value !== undefined && !isOutputOrPromise(value) && !isValid(value))
       throw inputError(`${name}: healthCheck.${field} is ${JSON.stringify(value)}, but must be ${expected}.`);
   }

@@ -3,7 +3,6 @@
  * of a resource sees them, and a program loads no zod.
  */
 import { inputError } from "../../engine/sdk/errorWithoutStack";
-import { isPcsDuration, parseDuration } from "../../pacemaker/model/duration";
 
 /** @throws RunError unless the input at `path` is a plain boolean, or is left out. */
 export function assertPlainSwitch(name: string, path: string, given: unknown): void {
@@ -17,10 +16,3 @@ export function assertKnownFields(name: string, path: string, given: object, fie
   if (unknown !== undefined)
     throw inputError(`${name}: ${path} has no field ${unknown}. Its fields are ${fields.join(", ")}.`);
 }
-
-export const isFromOneTo = (max: number, value: unknown): boolean =>
-  Number.isInteger(value) && Number(value) >= 1 && Number(value) <= max;
-
-/** Returns the seconds of a duration that pcs accepts, and NaN for any other value. */
-export const secondsOf = (value: unknown): number =>
-  typeof value === "string" && isPcsDuration(value) ? parseDuration(value)! / 1000 : NaN;
