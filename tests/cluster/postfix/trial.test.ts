@@ -6,13 +6,13 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { execOnNode, labDown, labReset, type Lab } from "../../../lab";
 import type { FilesNode } from "../../../provider/src/engine/files/inspect";
-import type { TrialFinding } from "../../../provider/src/engine/files/trial";
 import {
   editMainCf,
   editMasterCf,
   type MainChanges,
   type MasterChanges,
 } from "../../../provider/src/mail/configuration/model/syntax";
+import type { ReportedTrialFinding } from "../../../provider/src/engine/files/trial";
 import { postfixTrial } from "../../../provider/src/mail/configuration/trial";
 import type { ServerExpectation } from "../../../provider/src/mail/configuration/model/expectation";
 import { postfixConfiguration } from "../../support/provider";
@@ -343,7 +343,7 @@ ${Object.entries(files)
 touch -d '1 hour ago' *.cf`);
     const command = trial.staged({} as FilesNode, false);
     const printed = await onNode(lab, "node-01", ...command.map((word) => (word === `{${folder}}` ? copy : word)));
-    const { findings } = JSON.parse(printed.trim().split("\n").at(-1)!) as { findings: TrialFinding[] };
+    const { findings } = JSON.parse(printed.trim().split("\n").at(-1)!) as { findings: ReportedTrialFinding[] };
     return {
       servers: findings.map(({ kind, subject, lines }) => `${kind} ${subject} ${lines[0]}`).sort(),
       isRefused: findings.some(({ kind }) => trial.refusing.includes(kind)),

@@ -1,23 +1,27 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { findFailovers } from "../../../provider/src/cli/explain/failovers";
+import { findFailovers } from "../../../provider/src/cli/status/failovers";
 import { buildStatusReport } from "../../../provider/src/cli/status/status";
 import { formatStatusReport } from "../../../provider/src/cli/status/text";
 import { night, nightOn, suites } from "./situations";
 
 test("prints the whole status within 80 columns", () => {
   const text = formatStatusReport(
-    buildStatusReport(nightOn("bookworm"), {
-      drift: [
-        {
-          name: "mail_ip",
-          resourceId: "mail_ip",
-          inputs: [{ input: "monitorInterval", declared: "30s", found: "10s" }, { input: "options" }],
-        },
-        { name: "gone", resourceId: "gone", isGone: true, inputs: [] },
-        { name: "mail_service", resourceId: "mail_service", unfinishedOn: ["node-03"], inputs: [] },
-      ],
-    }),
+    buildStatusReport(
+      nightOn("bookworm"),
+      {},
+      {
+        drift: [
+          {
+            name: "mail_ip",
+            resourceId: "mail_ip",
+            inputs: [{ input: "monitorInterval", declared: "30s", found: "10s" }, { input: "options" }],
+          },
+          { name: "gone", resourceId: "gone", isGone: true, inputs: [] },
+          { name: "mail_service", resourceId: "mail_service", unfinishedOn: ["node-03"], inputs: [] },
+        ],
+      },
+    ),
   );
   assert.equal(text, whole);
 });

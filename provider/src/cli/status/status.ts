@@ -1,5 +1,4 @@
 /** Builds the result of `status` as data, from which the text and the JSON output are derived. */
-import type { UnmanagedService } from "../../mail/service/unmanaged";
 import type { Replicas } from "../../mail/spool/replicas";
 import type { SmtpProbe } from "../../mail/intake/intake";
 import { diagnoseIdleNode } from "../../inspect/diagnosis/causes/otherNodes";
@@ -8,15 +7,14 @@ import { withSafeAdvice } from "../../inspect/diagnosis/safeAdvice";
 import type { Queue } from "../../mail/queues/model/queues";
 import type { SpoolLocation } from "../../mail/spool/model/locate";
 import type { Drift } from "./drift";
-import { diagnosticToJson, findingKey, formatSummary, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
-import { explainResources, explainResource, withTestResults, type Answer } from "../explain/answer";
-import { findFailovers, type Failover } from "../explain/failovers";
-import { mailFlowToJson, noDeliveryFacts, type MailFlow } from "../../mail/diagnosis/mailFlow";
-import type { HealthVerdict } from "../../mail/diagnosis/smtp";
+import type { MailDiagnostic } from "../../mail/diagnosis/diagnostic";
+import { findingKey, formatSummary, findingToJson } from "../../common/finding";
+import { explainResources, explainResource, withTestResults, type Answer, type Answers } from "../explain/answer";
+import { findFailovers, type Failover } from "./failovers";
+import { mailFlowToJson } from "../../mail/diagnosis/mailFlow";
+import type { MailSurvey } from "../../mail/diagnosis/survey";
 
-export interface StatusReport {
-  /** Whether each Postfix resource takes mail, and whether that leaves. */
-  readonly mail: readonly MailFlow[];
+export interface StatusReport extends Omit<Answers<MailDiagnostic>, "answers"> {
   /** When the cluster was read, in epoch milliseconds. */
   readonly at: number;
   /** The node from which the data was read. */
@@ -27,19 +25,10 @@ export interface StatusReport {
   readonly nodes: readonly {
     readonly name: string;
     /** Why the node cannot run resources. Empty if it can. */
-    readonly idle: readonly Diagnostic[];
+    readonly idle: readonly MailDiagnostic[];
   }[];
   readonly resources: readonly ResourceRow[];
-  /** The ids of the package's own agents that are well. */
-  readonly helpers: readonly string[];
   readonly failovers: readonly Failover[];
-  /** Findings that are worth knowing even if every resource runs. */
-  readonly remarks: readonly Diagnostic[];
-  /** The results of the intake test at the address of each running Postfix stack. */
-  readonly smtp: readonly SmtpProbe[];
-  /** The results of the same test on the other nodes. */
-  readonly standbys: readonly SmtpProbe[];
-  readonly healthChecks: readonly HealthVerdict[];
   /**
    * The mail queue of each node, if the cluster manages Postfix. An entry is undefined if the queue could not be read.
    */
@@ -64,25 +53,18 @@ export interface ResourceRow {
   readonly address?: string;
   readonly agent?: string;
   /** The most likely cause, if the resource is not running. */
-  readonly why?: Diagnostic;
+  readonly why?: MailDiagnostic;
 }
 
 /** Builds the status report. `JSON.stringify` turns it into the output of `status --json`. */
 export function buildStatusReport(
   inspection: ClusterInspection,
-  {
-    smtp = [],
-    standbys = [],
-    ...extras
-  }: Partial<Pick<StatusReport, "queues" | "spool" | "replicas" | "drift" | "smtp" | "standbys">> = {},
-  unmanaged: readonly UnmanagedService[] = [],
-  nodeRemarks: readonly Diagnostic[] = [],
-  delivery = noDeliveryFacts(),
+  survey: Partial<MailSurvey> = {},
+  extras: Pick<StatusReport, "queues" | "spool" | "replicas" | "drift"> = {},
 ): StatusReport & { toJSON(): object } {
   const { evidence, status, from } = inspection;
   const { simulated, now } = evidence;
-  const explanation = explainResources(inspection, [], smtp, unmanaged, nodeRemarks, standbys, delivery);
-  const { mail, answers, helpers, remarks, healthChecks } = explanation;
+  const { mail, answers, helpers, remarks, smtp, standbys, healthChecks } = explainResources(inspection, [], survey);
   const nodes = simulated.nodes.map(({ name }) => ({
     name,
     idle: withSafeAdvice(inspection, diagnoseIdleNode(evidence, name)),
@@ -95,7 +77,7 @@ export function buildStatusReport(
     controller: status.dc,
     quorate: status.quorate,
     nodes,
-    resources: answers.flatMap(({ id }) => buildRows(inspection, smtp, nodeRemarks, id, 0)),
+    resources: answers.flatMap(({ id }) => buildRows(inspection, smtp, survey.nodeRemarks ?? [], id, 0)),
     helpers,
     failovers: findFailovers(inspection),
     remarks: remarks.filter((remark) => !nodeKeys.has(findingKey(remark))),
@@ -114,7 +96,7 @@ function reportToJson(report: StatusReport): object {
     mail: report.mail.map(mailFlowToJson),
     nodes: report.nodes.map(({ name, idle }) => ({ name, idle: idle.map((cause) => formatSummary(cause)) })),
     resources: report.resources.map((row) => (row.why ? { ...row, why: formatSummary(row.why) } : row)),
-    remarks: report.remarks.map(diagnosticToJson),
+    remarks: report.remarks.map(findingToJson),
   };
 }
 
@@ -122,7 +104,7 @@ function reportToJson(report: StatusReport): object {
 function buildRows(
   inspection: ClusterInspection,
   smtp: readonly SmtpProbe[],
-  nodeRemarks: readonly Diagnostic[],
+  nodeRemarks: readonly MailDiagnostic[],
   id: string,
   depth: number,
 ): ResourceRow[] {

@@ -11,11 +11,11 @@ import { fullUnitName, systemdUnitOf } from "../../pacemaker/model/unit";
 import { postfixInstanceOfUnit } from "../model/instance";
 import { programOf } from "../../node/program";
 import { runNodeProgram } from "../../pacemaker/nodes/runProgram";
-import { inlineRemedy, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
-import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
-import { listedFailuresOf } from "../../inspect/diagnosis/operationHistory";
+import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import { inlineRemedy } from "../../common/finding";
+import { listedFailuresOf, type ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import { findNode } from "../queues/queues";
-import { servesWithoutQuorum } from "./gate";
+import { servesWithoutQuorum } from "./splitCluster";
 import { observeSideOf } from "../../inspect/diagnosis/observeAnySide";
 
 /** What base/units.py prints for a unit. */

@@ -3,8 +3,9 @@ import { withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
 import { poll, pollNeverEnds } from "../../common/poll";
 import { scaleLimit } from "../../common/timeoutFactor";
-import { formatDiagnostic, type Diagnostic } from "../../inspect/diagnosis/diagnostic";
-import { findOutsideHolder } from "../diagnosis/gate";
+import type { MailDiagnostic } from "../diagnosis/diagnostic";
+import { formatFinding } from "../../common/finding";
+import { findOutsideHolder } from "../diagnosis/splitCluster";
 import { diagnoseSmtpFault } from "../diagnosis/smtp";
 import { healthCheckOf } from "../../pacemaker/model/healthCheck";
 import { nodeNameOf } from "../../pacemaker/model/hostReport";
@@ -45,7 +46,7 @@ export async function takeEarlierIntake(session: ClusterSession, needsCluster: b
 }
 
 interface Fault {
-  readonly diagnostic: Diagnostic;
+  readonly diagnostic: MailDiagnostic;
   /** Whether the stack had the fault before this run. */
   readonly isOld: boolean;
 }
@@ -59,7 +60,7 @@ export async function awaitIntake(
   session: ClusterReader,
   initial: ClusterView,
   ids: readonly string[],
-): Promise<Diagnostic[]> {
+): Promise<MailDiagnostic[]> {
   return (await awaitNoNewFault(session, initial, ids, () => false)).map(({ diagnostic }) => diagnostic);
 }
 
@@ -103,7 +104,7 @@ export async function checkIntake(
   );
   for (const { diagnostic, isOld } of faults) {
     const { subject } = diagnostic;
-    const text = `${formatDiagnostic(diagnostic)}.`;
+    const text = `${formatFinding(diagnostic)}.`;
     if (!isOld && ids.includes(subject) && checksIntake(healthCheckOf(view.cib, subject)))
       throw new PacemakerError("cluster", `${resourceId}: ${text}`);
     session.reporter.warnOnce(subject, isOld ? `this fault was there before this update: ${text}` : text);

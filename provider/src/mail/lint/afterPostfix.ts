@@ -4,31 +4,29 @@ import { listUnitManagers } from "../../pacemaker/model/managers";
 import { shortUnitName } from "../../pacemaker/model/unit";
 import { postfixInstanceOfUnit } from "../model/instance";
 import type { ServerRole } from "../model/serverUnits";
-import type { LintProblem, LintRule } from "../../inspect/lint/evidence";
-import type { Listener } from "./listeners";
-import { findServingMembers, type GroupMember } from "./owners";
+import type { LintProblem } from "../../inspect/lint/evidence";
+import type { MailEvidence } from "./evidence";
+import { findServingMembers, type Listener, type GroupMember } from "./owners";
 import type { ServerUse } from "./uses";
 
 export const afterPostfixRule = "after-postfix";
 
-export const afterPostfixRules = {
-  [afterPostfixRule]: ({ cib, status, nodes }) => {
-    const unitsById = new Map(listUnitManagers(cib, "").map(({ id, units }) => [id, units[0]]));
-    return [...cib.groups.values()].flatMap((group) => {
-      const members = group.members.map((id) => ({
-        id,
-        unit: unitsById.get(id),
-        ip: managedIpAddress(cib.primitives.get(id)!),
-      }));
-      return findFollowedPostfixes(members).flatMap(({ id, instance }) => {
-        // Prefer the active node, because the members listen only there.
-        const names = [...(status.resources.get(id)?.nodes ?? []), ...[...nodes.keys()].sort()];
-        const [snapshot] = names.flatMap((name) => nodes.get(name)?.postfix.get(instance) ?? []);
-        return snapshot ? findLateServers(members, id, snapshot.uses ?? [], snapshot.listeners) : [];
-      });
+export function findMembersAfterPostfix({ cib, status, nodes }: MailEvidence): LintProblem[] {
+  const unitsById = new Map(listUnitManagers(cib, "").map(({ id, units }) => [id, units[0]]));
+  return [...cib.groups.values()].flatMap((group) => {
+    const members = group.members.map((id) => ({
+      id,
+      unit: unitsById.get(id),
+      ip: managedIpAddress(cib.primitives.get(id)!),
+    }));
+    return findFollowedPostfixes(members).flatMap(({ id, instance }) => {
+      // Prefer the active node, because the members listen only there.
+      const names = [...(status.resources.get(id)?.nodes ?? []), ...[...nodes.keys()].sort()];
+      const [snapshot] = names.flatMap((name) => nodes.get(name)?.postfix?.get(instance) ?? []);
+      return snapshot ? findLateServers(members, id, snapshot.uses ?? [], snapshot.listeners) : [];
     });
-  },
-} satisfies Record<string, LintRule>;
+  });
+}
 
 /** Returns the members that run Postfix, and after which another service starts. */
 export function findFollowedPostfixes(members: readonly GroupMember[]): { id: string; instance: string }[] {
@@ -64,11 +62,11 @@ export function findLateServers(
     if (!use) return [];
     const entry = `{ unit: ${JSON.stringify(shortUnitName(member.unit ?? ""))}, resourceId: "${member.id}" }`;
     return {
-      object: member.id,
-      why:
+      subject: member.id,
+      text:
         `It starts after ${service} and stops before it, but Postfix uses it as a ${use.role} (${use.setting}): ` +
         `during each start and move, ${consequences[use.role]}.`,
-      otherwise:
+      advice:
         `Declare it with requires: [${entry}] on the SmtpStack, instead of as a resource in "members". ` +
         `In any other group, list it before ${service}.`,
     };
