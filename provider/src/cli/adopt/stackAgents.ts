@@ -1,4 +1,4 @@
-/** Recognizes the CIB objects of `gracePeriod` and `autoDrain`, and converts them to these inputs of an SmtpStack. */
+/** Recognizes the CIB objects of the inputs `gracePeriod`, `autoDrain` and `waitForQuorum: false` of an SmtpStack. */
 import { hotStandbyCloneId } from "../../pacemaker/model/hotStandby";
 import type { Lookup } from "../../pacemaker/model/lookup";
 import {
@@ -14,6 +14,8 @@ import {
 } from "../../pacemaker/model/stackAgents";
 import { findAgentObjects } from "./agentObjects";
 import type { Declaration, Inputs } from "./declaration";
+import { isFromOneTo } from "../../mail/stack/model/validValues";
+import { gateConstraintIds, gateConstraints, gateInputs, gateLocations } from "../../pacemaker/model/gate";
 
 export interface AdoptedAgents {
   /** `gracePeriod` and `autoDrain`, as far as they differ from the defaults. */
@@ -47,8 +49,7 @@ export function asStackAgents(owner: AgentsOwner, lookUpById: Lookup<Declaration
   const options = (primitive?.inputs.options ?? {}) as { seconds?: number; ports?: string | number };
   const seconds = options.seconds ?? 0;
   const ports = String(options.ports).split(",").map(Number);
-  const isValid = Number.isInteger(seconds) && seconds >= 1 && seconds <= maxGraceSeconds;
-  const grace = isValid ? findAll(graceObjects(owner, seconds, ports)) : undefined;
+  const grace = isFromOneTo(maxGraceSeconds, seconds) ? findAll(graceObjects(owner, seconds, ports)) : undefined;
   return {
     inputs: { ...(grace && { gracePeriod: `${seconds}s` }), ...(!drain && !isHot && { autoDrain: false }) },
     ...(grace && { ports }),
@@ -78,4 +79,26 @@ function graceObjects(
     [ids.noreset]: constraints.noreset,
     ...(furtherMembers.length > 0 && { [ids.members]: constraints.members }),
   };
+}
+
+/** Returns the gate and its constraints, or undefined unless they are exactly what an SmtpStack would declare. */
+export function findGateObjects(
+  { address, service, isHot, furtherMembers, waitForFencing }: AgentsOwner,
+  check: string,
+  lookUpById: Lookup<Declaration>,
+): Declaration[] | undefined {
+  if (!isHot || !waitForFencing) return undefined;
+  const gate = stackAgentId(service, "gate");
+  const ids = gateConstraintIds(service);
+  const parts = { gate, checkClone: hotStandbyCloneId(check), address };
+  const { colocation, order } = gateConstraints(parts, [address, ...furtherMembers.toSorted()]);
+  const { closed, taken } = gateLocations(check);
+  const expected = {
+    [gate]: gateInputs(service, check),
+    [ids.colocation]: colocation,
+    [ids.order]: order,
+    [ids.closed]: { resource: address, ...closed },
+    [ids.taken]: { resource: address, ...taken },
+  };
+  return findAgentObjects(expected, lookUpById);
 }

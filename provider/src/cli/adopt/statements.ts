@@ -2,15 +2,14 @@
  * Turns declarations into the statements that a user would write: an SmtpStack replaces its parts, and simple
  * constraints become inputs of the resource that they place.
  */
-import { propertyNames } from "../../pacemaker/model/propertyNames";
 import { isDeepStrictEqual } from "node:util";
+import { propertyNames } from "../../pacemaker/model/propertyNames";
 import type { Declaration, Inputs } from "./declaration";
 import { withAgentFilesNote } from "./healthCheck";
-import { listReferences } from "./references";
-import { makeOptionsCompile } from "./typedOptions";
 import { indexBy } from "../../pacemaker/model/lookup";
 import { hotStandbyCloneId } from "../../pacemaker/model/hotStandby";
 import { findSmtpStacks, type AdoptedSmtpStack } from "./stack";
+import { readAgentOptionTypes } from "./generatedData";
 
 /** One `new` statement of the program. */
 export interface Statement {
@@ -182,78 +181,130 @@ function otherResourceId(placement: Placement | undefined): string | undefined {
   return (withResource ?? first) as string | undefined;
 }
 
+const placementsByClass: Readonly<Record<string, (id: string, inputs: Inputs) => Placement>> = {
+  LocationConstraint: locationPlacement,
+  ColocationConstraint: colocationPlacement,
+  OrderConstraint: orderPlacement,
+};
+
 /**
  * Returns the input value on resource `id` that would create exactly this constraint, or undefined if there is none.
  */
 function toPlacement(id: string, { className, name, inputs, left }: Statement): Placement | undefined {
-  const candidates = [
-    ...(className === "LocationConstraint" ? locationPlacements(id, inputs) : []),
-    ...(className === "ColocationConstraint" ? colocationPlacements(id, inputs) : []),
-    ...(className === "OrderConstraint" ? orderPlacements(id, inputs) : []),
-  ];
-  return left.length > 0
-    ? undefined
-    : candidates.find((candidate) => candidate.id === name && isDeepStrictEqual(candidate.inputs, inputs));
+  const convert = placementsByClass[className];
+  const candidate = left.length === 0 ? convert?.(id, inputs) : undefined;
+  return candidate?.id === name && isDeepStrictEqual(candidate.inputs, inputs) ? candidate : undefined;
 }
 
 /** Returns the `prefers` or `avoids` value for a location constraint. A negative score means `avoids`. */
-function locationPlacements(id: string, { node, score = "INFINITY" }: Inputs): Placement[] {
+function locationPlacement(id: string, { node, score = "INFINITY" }: Inputs): Placement {
   const scoreText = String(score);
   const magnitude = scoreText.replace(/^-/, "");
   const input = scoreText === magnitude ? "prefers" : "avoids";
-  return [
-    {
-      input,
-      target: String(node),
-      value: magnitude === "INFINITY" ? node : { node, score: Number(magnitude) },
-      id: `location-${id}-${String(node)}-${scoreText}`,
-      inputs: { resource: id, node, ...(scoreText === "INFINITY" ? {} : { score }) },
-    },
-  ];
+  return {
+    input,
+    target: String(node),
+    value: magnitude === "INFINITY" ? node : { node, score: Number(magnitude) },
+    id: `location-${id}-${String(node)}-${scoreText}`,
+    inputs: { resource: id, node, ...(scoreText === "INFINITY" ? {} : { score }) },
+  };
 }
 
 /** Returns the `with` value for a colocation constraint. */
-function colocationPlacements(
+function colocationPlacement(
   id: string,
   { withResource, score = "INFINITY", withResourceRole: role }: Inputs,
-): Placement[] {
+): Placement {
   const options = { ...(score === "INFINITY" ? {} : { score }), ...(role === undefined ? {} : { role }) };
-  return [
-    {
-      input: "with",
-      target: String(withResource),
-      value: placementValue(withResource, options),
-      id: `colocation-${id}-${String(withResource)}-${String(score)}`,
-      inputs: {
-        resource: id,
-        withResource,
-        ...(score === "INFINITY" ? {} : { score }),
-        ...(role === undefined ? {} : { withResourceRole: role }),
-      },
+  return {
+    input: "with",
+    target: String(withResource),
+    value: placementValue(withResource, options),
+    id: `colocation-${id}-${String(withResource)}-${String(score)}`,
+    inputs: {
+      resource: id,
+      withResource,
+      ...(score === "INFINITY" ? {} : { score }),
+      ...(role === undefined ? {} : { withResourceRole: role }),
     },
-  ];
+  };
 }
 
 /** Returns the `after` value for an order constraint. */
-function orderPlacements(id: string, { first, firstAction: action, kind }: Inputs): Placement[] {
+function orderPlacement(id: string, { first, firstAction: action, kind }: Inputs): Placement {
   const options = { ...(action === undefined ? {} : { action }), ...(kind === undefined ? {} : { kind }) };
-  return [
-    {
-      input: "after",
-      target: String(first),
-      value: placementValue(first, options),
-      id: `order-${String(first)}-${id}-${String(kind ?? "mandatory")}`,
-      inputs: {
-        first,
-        then: id,
-        ...(action === undefined ? {} : { firstAction: action, thenAction: "start" }),
-        ...(kind === undefined ? {} : { kind }),
-      },
+  return {
+    input: "after",
+    target: String(first),
+    value: placementValue(first, options),
+    id: `order-${String(first)}-${id}-${String(kind ?? "mandatory")}`,
+    inputs: {
+      first,
+      then: id,
+      ...(action === undefined ? {} : { firstAction: action, thenAction: "start" }),
+      ...(kind === undefined ? {} : { kind }),
     },
-  ];
+  };
 }
 
 /** Returns the short form of a `with` or `after` value, just the resource, unless there are options. */
 function placementValue(resource: unknown, options: object): unknown {
   return Object.keys(options).length === 0 ? resource : { resource, ...options };
+}
+
+/** Inputs that refer to another object by its Pulumi resource. */
+export const resourceReferenceInputs = "resource withResource first then resources with after".split(" ");
+
+/** Inputs that refer to another object by its `resourceId` output. */
+export const idReferenceInputs = "members devices reference id".split(" ");
+
+/** Inputs that hold free-form names and values. Nothing inside them is treated as a reference to another object. */
+export const freeFormInputs = "options meta properties values attributes utilization operations hosts timeouts".split(
+  " ",
+);
+
+/**
+ * Returns the ids that a value refers to, at any depth.
+ *
+ * @param name the key under which the value is stored
+ */
+export function listReferences(value: unknown, name = ""): string[] {
+  if (freeFormInputs.includes(name)) return [];
+  if (Array.isArray(value)) return value.flatMap((element) => listReferences(element, name));
+  if (typeof value === "object" && value !== null)
+    return Object.entries(value).flatMap(([key, field]) => listReferences(field, key));
+  return [...resourceReferenceInputs, ...idReferenceInputs].includes(name) ? [String(value)] : [];
+}
+
+/** Options that every agent accepts. */
+const commonOptions = ["trace_ra", "trace_file"];
+
+interface CompilableOptions {
+  readonly options: Inputs;
+  /** Whether the options compile only if `agent` is cast to `string`. */
+  readonly isAnyAgent: boolean;
+}
+
+/**
+ * Makes the options of a Primitive compile. The SDK has option types for well-known agents, and TypeScript rejects an
+ * option that these types do not list.
+ *
+ * Moves the options that the agent's type does not list into a spread object, which TypeScript does not check for
+ * excess properties. If the type lists none of the options, TypeScript rejects the spread too, so `isAnyAgent` is set
+ * instead.
+ */
+function makeOptionsCompile(agent: string, options: Inputs): CompilableOptions {
+  const source = readAgentOptionTypes();
+  const start = source.indexOf(`"${agent}": {`);
+  if (start < 0) return { options, isAnyAgent: false };
+  const agentType = source.slice(start, source.indexOf("};", start));
+  const isTyped = (name: string) =>
+    commonOptions.includes(name) || new RegExp(`\\n\\s*"?${name}"?\\?:`).test(agentType);
+  const entries = Object.entries(options);
+  const untyped = entries.filter(([name]) => !isTyped(name));
+  if (untyped.length === 0 || untyped.length === entries.length) return { options, isAnyAgent: untyped.length > 0 };
+  return {
+    options: { ...Object.fromEntries(entries.filter(([name]) => isTyped(name))), "...": Object.fromEntries(untyped) },
+    isAnyAgent: false,
+  };
 }

@@ -10,9 +10,10 @@ import { readPostfixSetups } from "../comparison/configDifferences";
 import { setupProgram, type DeclaredDifferences, type PostfixSetup } from "../comparison/model/sync";
 import type { StackPolicy } from "../configuration/policy";
 import { emptyMynetworksOption, findConfigFolderCommand, postfixInstanceOfUnit } from "../model/instance";
-import { greetingParameters, parsePostconfOutput, type PostfixSettings } from "../model/listening";
+import { greetingParameters, type PostfixSettings } from "../model/listening";
 import { parseListeners, showListenersCommand, type Listener } from "./owners";
 import { serverUsesProgram, type PostfixTexts, type ServerUse } from "./uses";
+import { parseMainCf } from "../configuration/model/syntax";
 import { sourceOf } from "../../node/program";
 
 /** The input of the rules on mail. Only the command `lint` collects what this adds. */
@@ -94,7 +95,7 @@ function parsePostfixSnapshots(instances: readonly string[], results: JobResults
         folder: folder.trim().split("\n").at(-1)!,
         setup: parsedSetup,
         listeners: parseListeners(outputOf(results, "listeners") ?? ""),
-        settings: { parameters: parsePostconfOutput(settings), services: Object.values(parsedSetup.master) },
+        settings: { parameters: parseMainCf(settings), services: Object.values(parsedSetup.master) },
       };
       return [[instance, snapshot] as const];
     }),

@@ -2,14 +2,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import { quorumOnly } from "../../pacemaker/model/earlyTakeover";
 import { inputError } from "../../engine/sdk/errorWithoutStack";
-import { findNetworkTestSwitch } from "./networkTest";
 import type { SmtpStackArgs } from "./stackArgs";
+import { assertPlainSwitch } from "./inputChecks";
 
 /** @throws RunError if the input is invalid, or if the stack needs the wait. */
 export function validateWaitForFencing(name: string, args: SmtpStackArgs): void {
   const { waitForFencing, spool } = args;
-  if (typeof (waitForFencing ?? true) !== "boolean")
-    throw inputError(`${name}: waitForFencing must be true or false, and cannot be an Output.`);
+  assertPlainSwitch(name, "waitForFencing", waitForFencing);
   if (waitForFencing !== false) return;
   if (spool !== undefined)
     throw inputError(
@@ -34,4 +33,10 @@ export function withoutWait<Given extends Meta | undefined>(
   return waitForFencing === false
     ? pulumi.output<Meta | undefined>(meta).apply((given) => ({ ...quorumOnly, ...given }))
     : meta;
+}
+
+/** Returns the input that turns the health check's network test off. An Output counts, because it could. */
+export function findNetworkTestSwitch({ healthCheck = true }: SmtpStackArgs): string | undefined {
+  if (typeof healthCheck === "boolean") return healthCheck ? undefined : "healthCheck";
+  return (healthCheck.network ?? true) === true ? undefined : "healthCheck.network";
 }

@@ -2,15 +2,12 @@
 import { carryFiles, type CarriedFile } from "./carriedFiles";
 import { describeMoves, planMoves, rewriteConfiguration, rewritePaths } from "./moves";
 import { readNamedFiles } from "./namedFiles";
-import { describeNeeds } from "./needs";
+import { describeNeeds, describeServers, describeSurroundings } from "./needs";
 import { note } from "./note";
 import { findRelayRisks } from "./relaying";
 import { findSecretSettings } from "./secrets";
 import type { Server } from "./server";
-import { describeServers } from "./servers";
-import { declareSettings, type DeclaredSettings } from "./settings";
-import { describeSurroundings } from "./surroundings";
-import { defineVariables } from "./undefinedVariables";
+import { declareSettings, defineVariables, type DeclaredSettings } from "./settings";
 
 export interface AdoptedPostfix extends DeclaredSettings {
   readonly version: string;

@@ -1,12 +1,29 @@
-/** Finds the packages, programs, accounts and folders that a Postfix configuration needs on each node. */
+/**
+ * Finds the packages, programs, accounts, folders, authorities and servers that a Postfix configuration needs on each
+ * node.
+ */
 import { debian, ofAnyDistribution, rhel, type Distribution } from "../../../common/distributions";
 import type { CarriedFile } from "./carriedFiles";
 import { existingAccounts } from "./debian";
 import { lookAtFiles, type NamedFile } from "./namedFiles";
 import { note, type Note } from "./note";
-import { usesCyrusServer, withoutComments } from "./references";
-import { allScopes, isEnabledIn, withoutInlineTables, type Scope } from "./scopes";
-import type { Configuration, Server } from "./server";
+import {
+  usesCyrusServer,
+  withoutComments,
+  allScopes,
+  isEnabledIn,
+  withoutInlineTables,
+  scopeOf,
+  valueIn,
+  wordsOf,
+  type Scope,
+} from "./references";
+import type { Configuration, Server, AskedServer, Listener, ServerSettings, ServerSurroundings } from "./server";
+import { groupEntries } from "../../../common/groups";
+import { servicesArgument, type Endpoint } from "../../../mail/lint/uses";
+import { parseMainCf } from "../../../mail/configuration/model/syntax";
+import { namesIn } from "../../../mail/configuration/model/expansion";
+import { adviseOnAuthority, nameAuthority, nameNextHop } from "../../../mail/comparison/model/surroundings";
 
 export async function describeNeeds(
   server: Server,
@@ -136,4 +153,113 @@ function describeAccounts(accounts: readonly string[], reason: string): Note[] {
         ? note("package", name, `It has the group ${name}.`)
         : note("other", `the user or group ${name}`, reason),
     );
+}
+
+/** Returns a note for each server. One that runs on the same machine is named with its systemd unit and its package. */
+export async function describeServers(
+  server: Server,
+  settings: ServerSettings,
+  files: readonly NamedFile[],
+): Promise<Note[]> {
+  const named = await server.servers(describeServices(settings), [...settings.defaults.keys()]);
+  const byEndpoint = groupEntries(
+    [...named, ...files.flatMap(serversInFile)].map((one): [string, AskedServer] => [one.endpoint, one]),
+  );
+  return [...byEndpoint].flatMap(([endpoint, asked]) => {
+    const user = [...new Set(asked.map((one) => one.user))].sort().join(", ");
+    const sockets = asked.flatMap((one) => one.sockets);
+    const listener = settings.listeners.find((one) => sockets.some((socket) => listensAt(one, socket)));
+    if (/^postfix(@|$)/.test(listener?.unit ?? "")) return [];
+    if (!listener) return [note("service", endpoint, `It is named in ${user}, so each node must reach it.`)];
+    const { unit, package: name } = listener;
+    return [
+      note("service", unit, `It is ${endpoint} in ${user}. Its own configuration is not in the program.`),
+      ...(name ? [note("package", name, `It has the service ${unit}.`)] : []),
+    ];
+  });
+}
+
+/** An inline table may have a password that looks like the name of a server, so it is left out. */
+function describeServices(configuration: Configuration): string {
+  const { main, master, defaults } = configuration;
+  const scope = scopeOf(configuration);
+  const referred = [...main.values(), ...master.values()].flatMap(namesIn).filter((name) => defaults.has(name));
+  const parameters = [...referred.map((name): [string, string] => [name, valueIn(scope, name)]), ...main];
+  return servicesArgument({
+    main: Object.fromEntries(parameters.map(([name, value]) => [name, withoutInlineTables(value)])),
+    master: Object.fromEntries(
+      [...master].map(([key, fields]) => [key, withoutInlineTables(fields.replace(/\s+/g, " "))]),
+    ),
+  });
+}
+
+const defaultPorts: Readonly<Record<string, number>> = { ldap: 389, memcache: 11211, mysql: 3306, pgsql: 5432 };
+
+/** Returns the hosts of an LDAP or SQL table. Of a URL only the host is taken, because the rest may have a password. */
+function serversInFile({ path, references, text }: NamedFile): AskedServer[] {
+  const type = references.find(({ format }) => format === "settings")?.type;
+  if (type === undefined || type === "sqlite" || text === undefined) return [];
+  const settings = parseMainCf(text);
+  const hosts = ["hosts", "server_host", "memcache", "uri"].map((name) => settings.get(name)).find(Boolean);
+  return wordsOf((hosts ?? "localhost").replace(/(?<=:\/\/).*@/g, "")).flatMap((word) => {
+    const [, scheme, host] = /^(?:([\w+]+):\/\/|inet:)?(unix:\S+|[\w.:[\]-]+(?=[/?]|$))/.exec(word) ?? [];
+    if (host === undefined) return [];
+    const port = scheme === "ldaps" ? 636 : Number(settings.get("server_port")) || defaultPorts[type];
+    const endpoint = /^unix:|:\d+$/.test(host) || !port ? host : `${host}:${port}`;
+    return [{ endpoint, user: path, sockets: localSocketsOf(endpoint) }];
+  });
+}
+
+function localSocketsOf(endpoint: string): Endpoint[] {
+  const [, host, port] = /^\[?(localhost|127\.[\d.]+|::1)\]?:(\d+)$/.exec(endpoint) ?? [];
+  if (host !== undefined) return [{ host, port: Number(port) }];
+  return endpoint.startsWith("unix:") ? [{ paths: [endpoint.slice("unix:".length)] }] : [];
+}
+
+function listensAt({ address }: Listener, socket: Endpoint): boolean {
+  if ("port" in socket) return address.endsWith(`:${socket.port}`);
+  const resolve = (path: string): string => path.replace(/^\/var\/run\//, "/run/");
+  return socket.paths.map(resolve).includes(resolve(address));
+}
+
+// Lists the accounts, authorities and entries of /etc/hosts that the server's Postfix uses, and that each node needs.
+
+const unread = "They could not be read. The comparison of the nodes reports them if the server becomes a node.";
+
+export function describeSurroundings(found: ServerSurroundings | undefined): Note[] {
+  if (!found) return [note("check", "the accounts, authorities and entries of /etc/hosts that Postfix uses", unread)];
+  return [...describeMailAccounts(found), ...describeAuthorities(found), ...describeNextHops(found)];
+}
+
+function describeMailAccounts({ accounts, mailboxOwners }: ServerSurroundings): Note[] {
+  const named = Object.values(accounts).flatMap((account) => account ?? []);
+  const owners = mailboxOwners.filter((owner) => !named.some(({ name }) => name === owner));
+  const create = `Create it with "useradd"`;
+  return [
+    ...named.map(({ name, setting }) => [name, "other", `${setting} leads mail to it. ${create}.`] as const),
+    ...owners.map((name) => [name, "check", `It has a mailbox. ${create} if it is still to get mail.`] as const),
+  ]
+    .filter(([name]) => !existingAccounts.includes(name))
+    .sort(([a], [b]) => a.localeCompare(b, "en"))
+    .map(([name, topic, text]) => note(topic, `the account ${name}`, text));
+}
+
+/** The module is for nodes with Debian, whatever the server has. */
+function describeAuthorities({ authorities }: ServerSurroundings): Note[] {
+  const target = { localFolder: debian.localAuthorityFolders[0], updateCommand: debian.updateAuthoritiesCommand };
+  return Object.values(authorities).flatMap(({ setting, own }) =>
+    Object.values(own).map((authority) => {
+      const ending = authority.file?.endsWith(".crt") === false ? " The name of the copy must end with .crt." : "";
+      const text = `Postfix verifies because of ${setting}. ${adviseOnAuthority(authority, target)}.${ending}`;
+      return note("other", nameAuthority(authority), text);
+    }),
+  );
+}
+
+function describeNextHops({ hosts }: ServerSurroundings): Note[] {
+  return Object.values(hosts).flatMap(({ name, setting, addresses }) => {
+    if (!name || !setting) return [];
+    const lines = addresses.map((address) => `"${address} ${name}"`).join(" and ");
+    return [note("other", nameNextHop(name), `${setting} names it. Add ${lines}, unless DNS has the name.`)];
+  });
 }

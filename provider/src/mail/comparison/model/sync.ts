@@ -2,10 +2,9 @@
 import { revisionFolder } from "../../../pacemaker/model/files";
 import type { NodeProgram } from "../../../node/program";
 import { findConfigFolderCommand } from "../../model/instance";
-import type { MainChanges } from "../../configuration/model/mainCf";
-import type { MasterChanges } from "../../configuration/model/masterCf";
+import type { MainChanges, MasterChanges } from "../../configuration/model/syntax";
 import type { Surroundings } from "./surroundings";
-import { listParameters } from "../../configuration/model/textFormats";
+import { listParameters } from "../../configuration/model/tableUses";
 
 /** The Postfix version, settings and referenced files of one node, as the module postfix.setup prints them. */
 export interface PostfixSetup {

@@ -1,4 +1,7 @@
-/** Recognizes a hot-standby SmtpStack in a CIB: a Postfix clone, and a floating IP that constraints tie to it. */
+/**
+ * Recognizes the SmtpStacks that have clones in the CIB: a Postfix in hot standby, and one in cold standby that
+ * requires services on every node.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { isMarkedAddress } from "../../pacemaker/marks/earlyTakeover";
 import type { Cib, Primitive } from "../../pacemaker/model/cib";
@@ -13,18 +16,21 @@ import {
   isInHotStandbyClone,
   hotStandbyCloneId,
   matchesStandbyConstraint,
+  desiredCloneBindings,
   type StandbyConstraint,
 } from "../../pacemaker/model/hotStandby";
 import { desiredNetworkConstraints, withNetworkMembers } from "../../pacemaker/model/networkMembers";
 import { primitiveUtilization } from "../../pacemaker/plan/primitive";
 import { hotStandbyMeta } from "../../mail/model/listening";
 import { postfixInstanceOfUnit } from "../../mail/model/instance";
-import { withInputs, type ConvertedObject } from "./declaration";
+import { withInputs, isDeclaration, type ConvertedObject, type Declaration } from "./declaration";
 import { fitDeclaration } from "./fit";
 import type { AgentActions } from "./operations";
 import { describeUndeclaredParts } from "./parts";
 import { asAddressOrService, convertPrimitive, metaOfMember, withoutOperatorMeta } from "./resources";
 import { toTypedValues } from "../../pacemaker/model/typedValues";
+import { findPostfixStacks } from "../../mail/model/stacks";
+import { trailingServices } from "./stack";
 
 /** Objects of the CIB that a stack declares together, instead of one by one. */
 export interface MergedObjects {
@@ -41,9 +47,7 @@ export interface MergedObjects {
  * Each is declared as an address, a service and a hot-standby ResourceGroup, although the CIB has no such group.
  */
 export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjects[] {
-  const constraintsById = indexById(cib.constraints);
-  const isInCib = (binding: StandbyConstraint): boolean =>
-    constraintsById([binding.id]).some((constraint) => matchesStandbyConstraint(constraint, binding));
+  const isInCib = standbyConstraintTest(cib);
   /** A service that several stacks require can be declared by only one of them. */
   const declaredIds = new Set<string>();
   return [...cib.clones.values()].flatMap((cloneResource) => {
@@ -111,6 +115,12 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjec
   });
 }
 
+/** Returns a function that tells whether the CIB has a constraint as a stack would declare it. */
+export function standbyConstraintTest(cib: Cib): (binding: StandbyConstraint) => boolean {
+  const constraintsById = indexById(cib.constraints);
+  return (binding) => constraintsById([binding.id]).some((constraint) => matchesStandbyConstraint(constraint, binding));
+}
+
 /** Only the order of a gate tells which of the other addresses that follow the service are members of its stack. */
 function findFurtherAddresses(cib: Cib, address: string, service: string): string[] {
   const ordered = cib.references.find(({ id }) => id === gateConstraintIds(service).order)?.resources ?? [];
@@ -144,4 +154,50 @@ export function asRequiredService(
     isDeepStrictEqual(toTypedValues(clone.declarable), { interleave: true }) &&
     defaultMetaNames.every((name) => name in meta);
   return matches ? { ...withInputs(candidate, { meta }), left: [...candidate.left, ...clone.left] } : undefined;
+}
+
+/**
+ * Finds the clones whose ids, meta attributes and constraints match what `everyNode` creates. Each is declared as a
+ * SystemdResource and a member of the group. Any other clone stays a Primitive, with its Clone and its constraints.
+ *
+ * @param resources the resources of the CIB, each converted separately
+ * @param takenIds the objects that hot stacks declare. Only one stack can declare a service that several require.
+ */
+export function findEveryNodeGroups(
+  cib: Cib,
+  agentActions: AgentActions,
+  resources: readonly ConvertedObject[],
+  takenIds: readonly string[],
+): MergedObjects[] {
+  const declarationsById = indexById(resources.filter(isDeclaration));
+  const declarationOf = (id: string): Declaration | undefined => declarationsById([id])[0];
+  const isInCib = standbyConstraintTest(cib);
+  const declaredIds = new Set(takenIds);
+  return findPostfixStacks(cib).flatMap(({ service }) => {
+    const group = declarationOf(service.group ?? "");
+    const members = [...((group?.inputs.members ?? []) as string[])];
+    const isStack =
+      declarationOf(members[0] ?? "")?.kind === "floatingIp" && declarationOf(service.id)?.kind === "systemdResource";
+    if (!group || !isStack || declaredIds.has(group.id)) return [];
+    declaredIds.add(group.id);
+    const everyNode: string[] = [];
+    const services = findRequiredServices(cib, service.id).flatMap((id) => {
+      const candidate = asRequiredService(cib, cib.primitives.get(id)!, agentActions, []);
+      const isBound = desiredCloneBindings([...everyNode, id], group.id).every(isInCib);
+      if (!candidate || !isBound || declaredIds.has(id)) return [];
+      everyNode.push(id);
+      declaredIds.add(id);
+      const inputs = { ...candidate.inputs, group: group.id, standby: "hot", requiredBy: service.id };
+      return fitDeclaration(id, [{ ...candidate, inputs }]);
+    });
+    if (everyNode.length === 0) return [];
+    const earlier = members.slice(0, members.indexOf(service.id));
+    members.splice(earlier.length - trailingServices(earlier.map(declarationOf)).length, 0, ...everyNode);
+    const constraintIds = desiredCloneBindings(everyNode, group.id).map(({ id }) => id);
+    return {
+      ids: [group.id, ...everyNode, ...everyNode.map(hotStandbyCloneId), ...constraintIds],
+      anchor: group.id,
+      declarations: [...services, { ...group, inputs: { ...group.inputs, members, requires: everyNode, everyNode } }],
+    };
+  });
 }
