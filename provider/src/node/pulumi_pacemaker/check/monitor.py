@@ -8,9 +8,9 @@ from typing import Optional, Tuple
 from pulumi_pacemaker.check import comparison, recovery
 from pulumi_pacemaker.check.attempts import Attempts, Occasion
 from pulumi_pacemaker.check.notes import Notes
-from pulumi_pacemaker.check.pace import Pace
+from pulumi_pacemaker.check.passive import PassiveCheck
+from pulumi_pacemaker.check.schedule import Schedule
 from pulumi_pacemaker.check.step import STEP_SECONDS, Stepper
-from pulumi_pacemaker.check.suspicion import Suspicion
 from pulumi_pacemaker.decision.decide import Decision
 from pulumi_pacemaker.decision.evidence import State
 from pulumi_pacemaker.decision.facts import Attempt, Facts, Role
@@ -31,10 +31,10 @@ class Monitor:
         self.stepper = stepper
         self.settings, self.node, self.children = stepper.settings, stepper.node, stepper.children
         self.attempts = Attempts(stepper, Notes(self.children.notes))
-        self.suspicion = Suspicion(int(ocf.option("port")), self.settings.timeout)
-        self.pace = Pace(self.settings, time.monotonic())
+        self.passive_check = PassiveCheck(int(ocf.option("port")), self.settings.timeout)
+        self.schedule = Schedule(self.settings, time.monotonic())
         self.suspected_since: Optional[float] = None
-        # What `question` has returned after the last test.
+        # The value of `question` after the last test. Another value makes a new test due.
         self.answered: object = None
         stepper.sensors.append(lambda facts: facts._replace(role=self.attempts.role()))
 
@@ -55,27 +55,31 @@ class Monitor:
     def is_due(self, now: float) -> bool:
         """This starts no process. Where no change of the CIB can be noticed, the node never counts as idle."""
         if self.answered is None:
-            return self.pace.is_due(False, None, now)
+            return self.schedule.is_due(False, None, now)
         if not self.stepper.mark or not self.is_settled():
-            self.pace.note_change(now)
+            self.schedule.note_change(now)
         is_running = self.stepper.facts.role is Role.RUNNING
-        since = self.suspicion.since(self.attempts.master() if is_running else 0, now)
+        since = self.passive_check.since(self.attempts.master() if is_running else 0, now)
         self.suspected_since = since if is_running else None
-        self.pace.client_at, self.pace.connected_at = self.suspicion.client_at, self.suspicion.connected_at
-        return self.pace.is_due(self.question() != self.answered, self.suspected_since, now)
+        self.schedule.client_at, self.schedule.connected_at = (
+            self.passive_check.client_at,
+            self.passive_check.connected_at,
+        )
+        return self.schedule.is_due(self.question() != self.answered, self.suspected_since, now)
 
     async def run(self) -> None:
         now, self.answered = time.monotonic(), None
-        self.pace.tested_at = now
-        is_idle = not self.pace.has_changed_lately(now) and not self.suspicion.has_clients(now)
+        self.schedule.tested_at = now
+        is_idle = not self.schedule.has_changed_lately(now) and not self.passive_check.has_clients(now)
         occasion = Occasion(is_idle, is_suspected=self.suspected_since is not None)
-        # The first attempt has begun with the silence that has caused the suspicion, if that has gone on since.
+        # If the passive check has seen a client wait for its greeting, that wait counts as the start of the first
+        # attempt.
         started = max(self.suspected_since or now, now - self.settings.timeout / 4)
         self.suspected_since = None
         decision = await self.stepper.step(lambda facts: facts._replace(crashed=self.crashed()), is_routine=True)
         await self.test(decision, occasion, started)
         question = self.question()
-        self.suspicion.overlook_connections()
+        self.passive_check.ignore_past_connections()
         await self.publish_findings()
         self.answered = question
 
@@ -83,7 +87,7 @@ class Monitor:
         return tuple(sorted(recovery.awaiting_retry(self.stepper.status, self.settings.service, self.node)))
 
     async def test(self, decision: Decision, occasion: Occasion, started: float) -> None:
-        """pacemaker/model/healthCheckOperations.ts derives the timeout of the operation from this limit of the attempts."""
+        """model/healthCheckOperations.ts derives the timeout of the operation from this limit of the attempts."""
         for number in range(1, self.settings.failures + 2):
             role = self.stepper.facts.role
             if role is Role.NONE:

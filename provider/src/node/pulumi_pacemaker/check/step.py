@@ -1,36 +1,66 @@
-"""Observes, decides and acts. The steps take turns, and the part of each that asks Pacemaker runs in a child."""
+"""One step reads the cluster's status, calls `decide`, and carries out its actions.
+
+Only one step runs at a time. Whatever asks Pacemaker runs in a child process.
+"""
 
 import asyncio
+import contextlib
 import math
+import pickle
+import sys
 import time
 from functools import partial
 from typing import Callable, List, Tuple
 
 from pulumi_pacemaker.base.alarm import Alarm
+from pulumi_pacemaker.base.cache import stamp_of
 from pulumi_pacemaker.base.children import Children
 from pulumi_pacemaker.check.acting import carry_out
-from pulumi_pacemaker.check.brief import Brief
+from pulumi_pacemaker.check.addresses import AddressStatus
 from pulumi_pacemaker.check.observing import placement, read_facts, read_settings
-from pulumi_pacemaker.check.saved import SavedMemory
 from pulumi_pacemaker.decision.actions import Action, Do
-from pulumi_pacemaker.decision.decide import LOOK_SECONDS, Decision, decide
+from pulumi_pacemaker.decision.decide import RECHECK_SECONDS, Decision, Memory, decide
 from pulumi_pacemaker.decision.facts import Facts
 from pulumi_pacemaker.pacemaker import changes, cluster
-from pulumi_pacemaker.pacemaker.ocf import option
+from pulumi_pacemaker.pacemaker.ocf import option, state_folder
 
 # A step may wait for several commands.
 STEP_SECONDS = 4 * cluster.COMMAND_TIMEOUT_SECONDS
-# How long an answer of Pacemaker serves a routine step while the CIB is unchanged, and where that cannot be told.
+# A routine step reuses the last status for the first time while the CIB is unchanged. It does so for the second time on
+# a node that cannot notice changes of the CIB.
 TRUSTED_SECONDS = 60
 PROMPT_SECONDS = 1
 
 Sense = Callable[[Facts], Facts]
 
 
+class SavedMemory:
+    """Hands the decision's memory to the next daemon, which would otherwise take each ban for a failure of Postfix."""
+
+    def __init__(self, check: str) -> None:
+        self.file = state_folder() / f"{check}.decision"
+        # Another version of the program has other classes, and starts with an empty memory.
+        self.version = repr(stamp_of(sys.argv[0])).encode()
+
+    def load(self) -> Memory:
+        """Only root can write the file. A process that was killed may have left a part of it."""
+        memory = Memory()
+        with contextlib.suppress(Exception):
+            content = self.file.read_bytes()
+            if content.startswith(self.version):
+                memory = pickle.loads(content[len(self.version) :])
+        return memory
+
+    def save(self, memory: Memory) -> None:
+        """The daemon goes on without free space."""
+        with contextlib.suppress(OSError):
+            self.file.write_bytes(self.version + pickle.dumps(memory))
+
+
 class Stepper:
     # These are set by the first step. A child that needs `place` of the facts takes them from `placed_facts`.
     facts: Facts
-    brief: Brief
+    address_status: AddressStatus
 
     def __init__(self, check: str, children: Children) -> None:
         self.check = check
@@ -44,7 +74,7 @@ class Stepper:
         self.saved = SavedMemory(check)
         self.decision = Decision(self.saved.load(), [])
         self.turn = asyncio.Lock()
-        # It rings when a step is due that no attempt has caused.
+        # Schedules the steps that do not follow an attempt.
         self.alarm = Alarm()
         # The state of the CIB at the last step, and at the last call of `notice_changes`.
         self.mark: changes.Mark = {}
@@ -63,7 +93,7 @@ class Stepper:
         """The step waits until the CIB has stopped changing, so that it does not slow down a move."""
         earlier, self.seen = self.seen, changes.sample(self.mark)
         if self.seen != self.mark and not self.turn.locked():
-            self.alarm.set(now if self.seen == earlier else now + LOOK_SECONDS)
+            self.alarm.set(now if self.seen == earlier else now + RECHECK_SECONDS)
         return self.seen != self.mark
 
     def is_unchanged(self, now: float) -> bool:
@@ -79,7 +109,7 @@ class Stepper:
             is_known = is_routine and self.is_unchanged(now)
             self.asked_at, asked_at = -math.inf, self.asked_at if is_known else now
             work = partial(self.observe_and_decide, sense, is_known)
-            self.mark, self.facts, self.brief, decision = await self.children.start(work, STEP_SECONDS)
+            self.mark, self.facts, self.address_status, decision = await self.children.start(work, STEP_SECONDS)
             self.decision = decision
             for moment in filter(None, (decision.wake_at, decision.announce_at)):
                 self.alarm.set(moment)
@@ -92,18 +122,18 @@ class Stepper:
                 self.asked_at = asked_at
         return decision
 
-    def observe_and_decide(self, sense: Sense, is_known: bool) -> Tuple[changes.Mark, Facts, Brief, Decision]:
+    def observe_and_decide(self, sense: Sense, is_known: bool) -> Tuple[changes.Mark, Facts, AddressStatus, Decision]:
         if not is_known:
             self.mark = changes.take_mark()
             status = cluster.current_status(self.cache, self.check, self.settings.service)
-            self.facts, self.brief = read_facts(status, self.check, self.node, self.settings)
+            self.facts, self.address_status = read_facts(status, self.check, self.node, self.settings)
         facts = self.facts._replace(read_at=time.monotonic(), attempt=None, crashed=())
         for one in (*self.sensors, sense):
             facts = one(facts)
         self.facts = facts
         decision = decide(self.placed_facts(), self.decision.memory, time.monotonic())
         self.saved.save(decision.memory)
-        return self.mark, facts, self.brief, decision
+        return self.mark, facts, self.address_status, decision
 
     def act(self, actions: List[Action]) -> None:
         for action in actions:

@@ -6,15 +6,15 @@ from the queue and the part itself, and never from the log. A server that is bus
 
 import os
 import signal
-import socket
 import syslog
 import time
+from functools import partial
 from typing import Any, Dict, List, Optional
 
-from pulumi_pacemaker.base.bounded import HUNG, Step
+from pulumi_pacemaker.base.bounded import HUNG, ChildCall
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.base.log import log
-from pulumi_pacemaker.base.owners import listeners_at, listeners_of_path, sockets_on, unit_of
+from pulumi_pacemaker.base.owners import listeners_at, listeners_of_path, serving_unit_among, sockets_on
 from pulumi_pacemaker.base.workers import sessions_at
 from pulumi_pacemaker.check import recovery
 from pulumi_pacemaker.check.notes import Notes
@@ -24,8 +24,9 @@ from pulumi_pacemaker.pacemaker import cluster
 from pulumi_pacemaker.postfix import queued
 from pulumi_pacemaker.postfix.configuration import read_configuration
 from pulumi_pacemaker.postfix.instance import folder_of, setting
+from pulumi_pacemaker.postfix.reach import connect, wake
 
-# The pause between two looks at the deliveries.
+# The pause between two reviews of the deliveries.
 REVIEW_SECONDS = 20
 # This is shorter than the wait before "explain" warns, so that a restart which helps causes no warning.
 PATIENCE_SECONDS = 60
@@ -46,7 +47,7 @@ def review_deliveries(
         notes.forget("awaited")
         return
     survey, seconds = Survey(read_configuration(folder), 0), max(timeout, ANSWER_SECONDS)
-    for hop in idle_parts(survey, notes.facts):
+    for hop in idle_parts(survey, notes.values):
         if hop == QMGR:
             restart_qmgr(survey, notes, seconds)
             continue
@@ -60,20 +61,20 @@ def review_deliveries(
                 recovery.request(resource, node, "mail waits for it")
 
 
-def idle_parts(survey: Survey, facts: Dict[str, Any]) -> List[Hop]:
+def idle_parts(survey: Survey, remembered: Dict[str, Any]) -> List[Hop]:
     """The parts that have taken none of their waiting messages within the patience. A busy one takes some."""
     # A message can move between the queues while they are listed, which at worst delays a restart.
     present = {one: set(map(os.path.basename, queued.files_below(os.path.join(survey.queue, one)))) for one in QUEUES}
     anywhere = {name for names in present.values() for name in names}
     waiting = {hop: [one.id for one in delays] for hop, delays in survey.waiting_for_local_servers().items()}
     waiting[QMGR] = [os.path.basename(one.path) for one in queued.messages(survey.queue, "incoming")]
-    earlier, now, idle = facts.get("awaited", {}), time.monotonic(), []
-    facts["awaited"] = {}
+    earlier, now, idle = remembered.get("awaited", {}), time.monotonic(), []
+    remembered["awaited"] = {}
     for hop in filter(waiting.get, waiting):
         since, names = earlier.get(str(hop), (now, []))
         if not (present["incoming"] if hop == QMGR else anywhere).issuperset(names):
             since = now
-        facts["awaited"][str(hop)] = (since, waiting[hop])
+        remembered["awaited"][str(hop)] = (since, waiting[hop])
         if now - since >= PATIENCE_SECONDS:
             idle.append(hop)
     return idle
@@ -81,16 +82,9 @@ def idle_parts(survey: Survey, facts: Dict[str, Any]) -> List[Hop]:
 
 def restart_qmgr(survey: Survey, notes: Notes, seconds: float) -> None:
     """The master starts a new qmgr, as it does after its own watchdog has ended one. No session is affected."""
-
-    def ask_for_scan() -> None:
-        with socket.socket(socket.AF_UNIX) as connection:
-            connection.connect(os.path.join(survey.queue, "public/qmgr"))
-            connection.sendall(b"I\0")
-            # qmgr closes the connection when it has read the request.
-            connection.recv(1)
-
+    ask_for_scan = partial(wake, os.path.join(survey.queue, "public/qmgr"), b"I\0")
     managers = [one for one in survey.daemons if one.name in ("qmgr", "oqmgr")]
-    is_hung = any(one.is_stopped for one in managers) or Step(ask_for_scan, seconds).result() == HUNG
+    is_hung = any(one.is_stopped for one in managers) or ChildCall(ask_for_scan, seconds).result() == HUNG
     if managers and is_hung and notes.may_unblock():
         log(syslog.LOG_ERR, "restarting qmgr: it does not answer, and mail waits in the incoming queue")
         for manager in managers:
@@ -102,22 +96,17 @@ def unit_at(hop: Hop, queue: str) -> Optional[str]:
         listeners = listeners_of_path(hop.path(queue))
     else:
         listeners = listeners_at(sockets_on(hop.port), [hop.address]) if hop.port else []
-    return next(filter(None, (unit_of(one) for one in listeners if one.pid != 1)), None)
+    return serving_unit_among(listeners)
 
 
 def hangs(hop: Hop, queue: str, seconds: float) -> bool:
     def await_greeting() -> None:
-        if hop.is_socket_file():
-            connection = socket.socket(socket.AF_UNIX)
-            connection.connect(hop.path(queue))
-        else:
-            connection = socket.create_connection((hop.address, hop.port))
-        with connection:
+        with connect(hop.path(queue) if hop.is_socket_file() else (hop.address, hop.port)) as connection:
             connection.recv(4096)
             connection.sendall(b"QUIT\r\n")
 
-    step = Step(await_greeting, seconds)
-    # One look could fall between two sessions.
-    moments = (step.deadline - seconds / 2, step.deadline)
-    is_busy = any(not step.ends_by(one) and sessions_at(hop.place(queue), greets=True) for one in moments)
-    return step.result() == HUNG and not is_busy
+    call = ChildCall(await_greeting, seconds)
+    # A single reading could fall between two sessions.
+    moments = (call.deadline - seconds / 2, call.deadline)
+    is_busy = any(not call.ends_by(one) and sessions_at(hop.place(queue), greets=True) for one in moments)
+    return call.result() == HUNG and not is_busy

@@ -14,13 +14,13 @@ import tempfile
 import time
 from typing import IO, Callable, Dict, List, TypeVar
 
+from pulumi_pacemaker.base.files import read_text
 from pulumi_pacemaker.base.findings import quotable
 from pulumi_pacemaker.base.limits import SCRATCH
-from pulumi_pacemaker.base.owners import read_text
 from pulumi_pacemaker.intake.parts import Defect, Inspection
 from pulumi_pacemaker.intake.recipients import recipients, unreached_tables
 from pulumi_pacemaker.intake.replies import blamed, failed_resolver, is_server_fault, needs_dns
-from pulumi_pacemaker.postfix.configuration import Service, has_ipv4, is_chrooted, items
+from pulumi_pacemaker.postfix.configuration import Service, has_ipv4, is_chrooted, is_yes, items
 from pulumi_pacemaker.postfix.master import activity_of, has_spun, master_of
 from pulumi_pacemaker.postfix.servers import restrictions
 from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Fault, Session
@@ -153,7 +153,7 @@ class StandAloneDialogue(Session):
         # Whether a refusal by policy may have kept the dialogue from the restrictions that follow it.
         self.is_stopped_by_policy = False
 
-    def hold(self) -> None:
+    def run_with_smtpd(self) -> None:
         self.connection, theirs = socket.socketpair()
         argv, environment = command_of(self.service), environment_of(self.service, self.folder)
         with tempfile.TemporaryFile("a+b", dir=SCRATCH) as log:
@@ -176,7 +176,7 @@ class StandAloneDialogue(Session):
             refill_flow_tokens(self.service.settings["queue_directory"])
 
     def connect(self) -> None:
-        """`hold` has made the connection."""
+        """`run_with_smtpd` has made the connection."""
 
     def read_complaints(self) -> None:
         self.log.seek(0)
@@ -184,7 +184,7 @@ class StandAloneDialogue(Session):
         self.complaints = quotable(re.findall(r"(?m)^\S+: ((?:warning|error|fatal|panic): .*)", text))
 
     def introduce(self) -> List[str]:
-        if self.is_on("smtpd_tls_wrappermode"):
+        if is_yes(self.service.settings, "smtpd_tls_wrappermode"):
             self.encrypt()
         self.greeting = self.await_greeting()[-1]
         if not self.is_accepted([self.greeting]):

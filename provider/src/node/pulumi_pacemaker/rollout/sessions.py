@@ -5,14 +5,14 @@ No process is killed: the master would take that for a failed start, and close t
 
 import contextlib
 import os
-import re
 import subprocess
 import time
 from typing import Dict, Iterator, List, Set
 
-from pulumi_pacemaker.base.owners import Process, output_of, sockets_on
+from pulumi_pacemaker.base.owners import WILDCARDS, Process, children_of, sockets_on
+from pulumi_pacemaker.base.tools import output_of
 from pulumi_pacemaker.pacemaker import background
-from pulumi_pacemaker.rollout.daemons import await_rest, children_of, progress_of
+from pulumi_pacemaker.rollout.daemons import await_rest, progress_of
 from pulumi_pacemaker.rollout.table import session_table
 from pulumi_pacemaker.tasks import resets, rules, smtpd, sockets
 from pulumi_pacemaker.tasks.progress import is_settled
@@ -29,19 +29,15 @@ TOOL_ERRORS = (OSError, subprocess.SubprocessError)
 
 
 def sessions_of(daemons: List[Process], ports: List[int]) -> List[Connection]:
-    output = "\n".join(
-        output_of("ss", "-Htnpi", "state", "established", "state", "syn-recv", sockets.port_filter(ports))
-    )
-    # The figures of a socket are on a second line, which is indented.
-    found = [sockets.parse_connection(one) for one in re.split(r"\n(?=\S)", output) if one.strip()]
+    lines = output_of("ss", "-Htnpi", "state", "established", "state", "syn-recv", sockets.port_filter(ports))
     pids = {one.pid for one in daemons if one.name == "smtpd"}
-    return [one for one in found if one.pid in pids]
+    return [one for one in sockets.parse_connections("\n".join(lines)) if one.pid in pids]
 
 
 def addresses_of(master: Process, ports: List[int]) -> Set[str]:
     listeners = [one for port in ports for one in sockets_on(port) if one.is_listening]
     hosts = {one.local_host for one in listeners if any(owner.pid == master.pid for owner in one.owners)}
-    return sockets.local_addresses() if hosts & {"*", "0.0.0.0", "::"} else hosts
+    return sockets.local_addresses() if hosts.intersection(WILDCARDS) else hosts
 
 
 @contextlib.contextmanager
@@ -99,23 +95,24 @@ class OldSessions:
         self.sending: Dict[Client, int] = {}
         # The reply that these wait for may depend on a new daemon.
         self.broken: Set[Client] = set()
-        # So may that of these, unless it is the reply to a message, which they would send again after a reset. It is
-        # kept back until smtpd has sent it. The transaction, which is recorded here, has then ended or not.
+        # The reply to these may depend on a new daemon too, but may also be the reply to a message, which the client
+        # would send again after a reset. So the reply is dropped until smtpd has written it. Whether the transaction
+        # that is recorded here has ended then tells the two cases apart.
         self.withheld: Dict[Client, str] = {}
 
-    def look(self) -> Dict[Client, smtpd.Session]:
+    def read_sessions(self) -> Dict[Client, smtpd.Session]:
         return smtpd.sessions(sessions_of(self.daemons, self.ports), self.filters)
 
     def end(self, filters: Set[str]) -> None:
         """No daemon of the new configuration may be at work yet. A process stays until the sessions are gone."""
         self.filters = filters
-        self.open = self.look()
+        self.open = self.read_sessions()
         if not self.open:
             return
         self.sending = {client: one.connection.segments_sent for client, one in self.open.items() if is_owed_reply(one)}
         has_table = self.renew_table()
         await_rest([one for one in self.daemons if one.name == "smtpd"], REST_SECONDS)
-        self.open = self.look()
+        self.open = self.read_sessions()
         stuck = stuck_in_command([one.connection for one in self.open.values()], self.filters)
         self.withheld = {one: self.open[one].transaction for one in stuck if has_table and self.open[one].transaction}
         self.broken = stuck - set(self.withheld)
@@ -142,7 +139,7 @@ class OldSessions:
                 self.broken.add(client)
 
     def step(self) -> None:
-        self.open = self.look()
+        self.open = self.read_sessions()
         self.sending = {
             client: one.connection.segments_sent
             for client, one in self.open.items()

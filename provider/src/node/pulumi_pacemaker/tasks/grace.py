@@ -13,7 +13,9 @@ from pathlib import Path
 from typing import Optional, Set
 
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.files import is_below
 from pulumi_pacemaker.base.log import log
+from pulumi_pacemaker.base.owners import open_files
 from pulumi_pacemaker.delivery import pauses
 from pulumi_pacemaker.pacemaker import companions, ocf
 from pulumi_pacemaker.postfix import instance, queued
@@ -21,7 +23,8 @@ from pulumi_pacemaker.tasks import pause
 from pulumi_pacemaker.tasks.ending import Ending
 from pulumi_pacemaker.tasks.stack import Stack, declared_addresses
 
-# New clients wait for each millisecond after the last session, and a late end can cost them a whole second more.
+# New clients are paused until the end of the last session is noticed. One that just misses the end of the pause repeats
+# its SYN only a second later.
 POLL_SECONDS = 0.002
 # Some clients send RSET before their first message, and do not connect again. They get this time to pass that point.
 HEAD_START_SECONDS = 1
@@ -69,27 +72,22 @@ def own_queue(stack: Stack) -> Optional[str]:
         return None
     queue = instance.setting(folder, "queue_directory", Cache())
     mounts = companions.mounts(stack.status, stack.service)
-    return None if any((queue + "/").startswith(one.rstrip("/") + "/") for one in mounts) else queue
+    return None if is_below(queue, mounts) else queue
 
 
 def in_transfer() -> Set[str]:
     """The queue ids of the messages that are being delivered. A delivery agent keeps the file open and locked."""
-    paths = []
-    for pid in set(re.findall(r"(?:READ|WRITE) +(\d+) ", Path("/proc/locks").read_text())):
-        with contextlib.suppress(OSError):
-            for descriptor in Path(f"/proc/{pid}/fd").iterdir():
-                with contextlib.suppress(OSError):
-                    paths.append(os.readlink(str(descriptor)))
-    return {os.path.basename(one) for one in paths if "/active/" in one}
+    pids = set(re.findall(r"(?:READ|WRITE) +(\d+) ", Path("/proc/locks").read_text()))
+    return {os.path.basename(path) for pid in pids for path in open_files(int(pid)) if "/active/" in path}
 
 
 class Deliveries:
-    """Compares the queue with an earlier look at it, to tell mail that is leaving from a backlog."""
+    """Samples the queue repeatedly, to tell mail that is leaving from a backlog."""
 
     def __init__(self, queue: str, deadline: float) -> None:
         self.queue = queue
         self.deadline = deadline
-        self.looked = time.monotonic() - PACE_SECONDS
+        self.sampled_at = time.monotonic() - PACE_SECONDS
         self.sending: Set[str] = set()
         self.waiting: Set[str] = set()
 
@@ -98,14 +96,14 @@ class Deliveries:
         # One pass can miss a message that a content filter is handing back.
         ids = {os.path.basename(one.path) for one in queued.messages(self.queue, *queued.FLOWING, *queued.FLOWING)}
         now = time.monotonic()
-        if not ids or now < self.looked + PACE_SECONDS:
+        if not ids or now < self.sampled_at + PACE_SECONDS:
             return bool(ids)
         sending = ids & in_transfer()
         if sending & self.sending:
             return True
         left = len(self.waiting & (ids - sending))
-        pace = (len(self.waiting) - left) / (now - self.looked)
-        self.looked, self.sending, self.waiting = now, sending, ids - sending
+        pace = (len(self.waiting) - left) / (now - self.sampled_at)
+        self.sampled_at, self.sending, self.waiting = now, sending, ids - sending
         return left <= pace * (self.deadline - now)
 
 

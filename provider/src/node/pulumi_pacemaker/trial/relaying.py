@@ -6,7 +6,7 @@ import re
 from typing import Iterator, List, NamedTuple
 
 from pulumi_pacemaker.base.opening import read_regular
-from pulumi_pacemaker.postfix.configuration import Service, has_ipv4, items, label
+from pulumi_pacemaker.postfix.configuration import Service, has_ipv4, is_yes, items, label
 from pulumi_pacemaker.trial.questions import Envelope, Questions
 
 # These are reserved and not in use. An address for documentation would not do, because examples put it into mynetworks.
@@ -19,7 +19,7 @@ RULES = ("relay_domains", "smtpd_recipient_restrictions", "smtpd_relay_restricti
 MOST_SENDER_BYTES = 1 << 20
 
 
-class Opening(NamedTuple):
+class OpenRelay(NamedTuple):
     service: str
     envelope: Envelope
     reply: str
@@ -57,14 +57,14 @@ def forged_senders(smtpd: Service) -> Iterator[str]:
             yield (permitted.group(1) or "someone@") + permitted.group(2)
 
 
-def find_openings(questions: Questions) -> List[Opening]:
+def find_open_relays(questions: Questions) -> List[OpenRelay]:
     questions.start(has_databases=False)
     settings = questions.configuration.settings
     versions = [4] * has_ipv4(settings) + [6] * (items(settings["inet_protocols"]) != ["ipv4"])
-    openings = []
+    open_relays = []
     for listener in questions.listeners:
         smtpd = listener.twin
-        if not listener.is_public or smtpd.settings["smtpd_tls_req_ccert"].lower() == "yes":
+        if not listener.is_public or is_yes(smtpd.settings, "smtpd_tls_req_ccert"):
             continue
         networks = smtpd.settings["mynetworks"] if "mynetworks" in smtpd.options else questions.networks
         clients, rules = outsiders(networks, versions), [networks, *(smtpd.settings.get(name, "") for name in RULES)]
@@ -73,11 +73,11 @@ def find_openings(questions: Questions) -> List[Opening]:
         for envelope in envelopes:
             answer = questions.ask(listener, envelope)
             if answer.is_accepted():
-                openings.append(Opening(label(listener.service), envelope, answer.reply, rules))
-    return openings
+                open_relays.append(OpenRelay(label(listener.service), envelope, answer.reply, rules))
+    return open_relays
 
 
-def added_openings(new: List[Opening], old: List[Opening]) -> List[Opening]:
+def added_open_relays(new: List[OpenRelay], old: List[OpenRelay]) -> List[OpenRelay]:
     """A service that relays for a client with any sender does so with each one."""
     known = {(one.service, one.envelope) for one in old}
     added = [one for one in new if (one.service, one.envelope) not in known]

@@ -1,50 +1,25 @@
 """Holds an SMTP session at the port of a Postfix that serves clients, and judges how it went."""
 
+import contextlib
 import ipaddress
 import socket
 import subprocess
 import time
-from typing import Any, Dict, List, NamedTuple, Optional
+from typing import Dict, List, Optional
 
+from pulumi_pacemaker.base.backlog import listeners_on
 from pulumi_pacemaker.base.findings import quotable
-from pulumi_pacemaker.base.owners import output_of
+from pulumi_pacemaker.base.tools import output_of
 from pulumi_pacemaker.intake.parts import Defect, Inspection, reverse_lookup_part
 from pulumi_pacemaker.intake.recipients import recipients
+from pulumi_pacemaker.intake.request import Request, Result
 from pulumi_pacemaker.intake.silence import Waiting, explain_silence
 from pulumi_pacemaker.postfix.configuration import Service, is_chrooted, seconds_of
-from pulumi_pacemaker.postfix.needs import port_of
+from pulumi_pacemaker.postfix.needs import packed, port_of
 from pulumi_pacemaker.postfix.session import REPLY_SECONDS, Fault, Session
 
-# An `Intake` of mail/intake/model/intake.ts, whose defects are still of the class Defect.
-Result = Dict[str, Any]
-
-
-class Request(NamedTuple):
-    """`IntakeRequest` in mail/intake/model/intake.ts describes the fields."""
-
-    address: str
-    port: int
-    role: str
-    mounts: List[str]
-    units: List[str]
-    # How long Postfix may take to accept the connection.
-    accept_seconds: float
-    # How long each reply up to EHLO may take after that, and the test of each part.
-    reply_seconds: float
-    # Without this, Postfix only has to greet.
-    needs_mail: bool = True
-    # Whether the test goes on after RCPT, and visits the port although nothing suggests a fault there.
-    is_thorough: bool = True
-    # Whether the previous test has failed.
-    is_retry: bool = False
-    # Whether another test follows a failure, so that this one need not wait for a suspended Postfix to go on.
-    is_repeated: bool = False
-    # Further ports that must be open.
-    ports: List[int] = []
-    # Whether the dialogue up to RCPT does without a queue file, whose removal Postfix 3.10 would log.
-    is_quiet: bool = False
-    # The file in which the health check keeps the master.cf that Postfix has loaded.
-    master_copy: str = ""
+# Only a socket that listens at all addresses takes a connection to this one.
+UNUSED_LOOPBACK = "127.0.0.2"
 
 
 def is_local(address: str) -> bool:
@@ -59,7 +34,7 @@ def dialogue_defect(fault: Fault) -> Defect:
     return Defect("Postfix", fault.step, "dialogue", True, text)
 
 
-class Visit(Session):
+class PortSession(Session):
     def __init__(
         self, service: Service, request: Request, inspection: Inspection, sends_envelope: bool, accept_seconds: float
     ) -> None:
@@ -180,3 +155,26 @@ class Visit(Session):
     def is_defect(self, fault: Fault) -> bool:
         # A milter that greylists causes the same reply with 4.7.1 as one that is down.
         return fault.error is not None or (self.sends_envelope and " 4.7.1 " not in fault.reply)
+
+
+def is_open(address: str, port: int) -> bool:
+    """Asks the kernel, because the files may say otherwise than the running Postfix.
+
+    The node need not have the address yet. A kernel that does not list its sockets is no reason for a failure.
+    """
+    try:
+        if any(host in (packed(address), bytes(len(packed(address)))) for host, _ in listeners_on(port)):
+            return True
+    except OSError:
+        return True
+    # A firewall may redirect the port, and an IPv6 socket may take IPv4 too.
+    host = address if is_local(address) else "" if ":" in address else UNUSED_LOOPBACK
+    with contextlib.suppress(OSError):
+        if host:
+            socket.create_connection((host, port), 0.5).close()
+            return True
+    return False
+
+
+def closed_port(port: int) -> Defect:
+    return Defect("port", str(port), "configuration", True, f"nothing listens on port {port}")

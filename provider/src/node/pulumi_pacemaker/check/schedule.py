@@ -14,7 +14,7 @@ LONGEST_IDLE_SECONDS = 60
 MOVE_SECONDS = 2
 
 
-class Pace:
+class Schedule:
     def __init__(self, settings: Settings, now: float) -> None:
         self.interval = settings.interval
         self.idle_seconds = max(self.interval, min(IDLE_INTERVALS * self.interval, LONGEST_IDLE_SECONDS))
@@ -34,7 +34,7 @@ class Pace:
         return self.has_changed_lately(now) or now < self.client_at + ACTIVE_SECONDS
 
     def is_due(self, is_asked: bool, suspected_since: Optional[float], now: float) -> bool:
-        """A Postfix that is only busy stays under suspicion, so that causes at most one test in each interval."""
+        """A busy Postfix can look hung to the passive check, so that causes at most one test in each interval."""
         if suspected_since is not None and now >= self.suspected_at + self.interval:
             self.suspected_at = now
             return True

@@ -1,4 +1,4 @@
-"""A test of Postfix that costs next to nothing. It asks only the kernel, and never connects."""
+"""Notices a hung Postfix between two tests, from the kernel's counters and sockets alone. It never connects."""
 
 import math
 import os
@@ -6,7 +6,7 @@ import re
 from typing import Optional
 
 from pulumi_pacemaker.base.backlog import has_had_clients, ungreeted_at
-from pulumi_pacemaker.base.owners import read_text
+from pulumi_pacemaker.base.owners import stat_fields
 
 # A master that works has a connection accepted within this time, unless all its smtpd processes are busy.
 ACCEPT_SECONDS = 0.1
@@ -16,7 +16,7 @@ ENDED_SECONDS = 1
 CLIENT_SECONDS = 60
 
 
-class Suspicion:
+class PassiveCheck:
     def __init__(self, port: int, greeting_seconds: float) -> None:
         self.port = port
         self.greeting_seconds = greeting_seconds
@@ -29,8 +29,8 @@ class Suspicion:
         """PassiveOpens, the number of connections that the kernel has established for any server."""
         return bytes(re.findall(rb"Tcp:(?: -?\d+){5} (\d+)", os.pread(self.counters, 8192, 0))[0])
 
-    def overlook_connections(self) -> None:
-        """The connections since the last look were the check's own, or are found by `has_waiting_clients`."""
+    def ignore_past_connections(self) -> None:
+        """Call it after a test, whose connections are no clients. A real client that still waits is found anyway."""
         self.connections, self.has_waiting_clients = self.count_connections(), True
 
     def has_clients(self, now: float) -> bool:
@@ -50,7 +50,7 @@ class Suspicion:
             for one in waiting
             if one.seconds >= (self.greeting_seconds if one.is_accepted else ACCEPT_SECONDS)
         ]
-        state = read_text(f"/proc/{master}/stat").rpartition(")")[2][1:2] if master else "S"
+        state = "".join(stat_fields(master)[:1]) if master else "S"
         if state not in ("T", "t", "Z", ""):
             self.running_at = now
         elif state in ("T", "t") or now >= self.running_at + ENDED_SECONDS:
