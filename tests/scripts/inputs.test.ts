@@ -31,7 +31,7 @@ const checkout: Record<string, string> = {
   "bin/command.js": `require("../dist/cli/main.js");`,
   "lab/recipe/bare.sh": "",
   "package-lock.json": "",
-  "docs/guide.md": "",
+  "docs/reference/cli.md": "",
   "README.md": "",
 };
 
@@ -57,22 +57,22 @@ suite("the result of a cluster test", () => {
         "harness/install.ts",
         "provider/src/cli/main.ts",
         "provider/src/cli/status.ts",
-        "docs/guide.md",
+        "docs/reference/cli.md",
         "README.md",
       ],
     );
   });
 
   const references: [string, string][] = [
-    [`read("docs/guide.md")`, "docs/guide.md"],
+    [`read("docs/reference/cli.md")`, "docs/guide.md"],
     [`read("README.md")`, "README.md"],
-    ["read(`docs/${page}.md`)", "docs/guide.md"],
-    [`join(REPO, "docs", page)`, "docs/guide.md"],
+    ["read(`docs/${page}.md`)", "docs/reference/cli.md"],
+    [`join(REPO, "docs", page)`, "docs/reference/cli.md"],
     [`join(__dirname, "../../unit/cases.json")`, "tests/unit/cases.json"],
     [`const folder = "../../unit"`, "tests/unit/cases.json"],
     [`join(REPO, "bin/command.js")`, "provider/src/cli/status.ts"],
     [`import { tarball } from "../../../harness/install"`, "provider/src/cli/status.ts"],
-    [`import { tarball } from "../../../harness/install"`, "docs/guide.md"],
+    [`import { tarball } from "../../../harness/install"`, "docs/reference/cli.md"],
   ];
   for (const [code, path] of references)
     test(`depends on ${path} through ${code}`, () => assert.ok(dependsOn(path, code)));
@@ -104,7 +104,7 @@ suite("a kept result", () => {
   test("counts until an input changes", (t) => {
     const { files, startRun } = workingTree(t);
     startRun().record(pass);
-    files["docs/guide.md"] = "edited";
+    files["docs/reference/cli.md"] = "edited";
     assert.deepEqual(startRun().history(file), [pass]);
     files["provider/src/node/agent.py"] = "edited";
     assert.deepEqual(startRun().history(file), []);

@@ -32,7 +32,7 @@ import type { ClusterStatus } from "../../pacemaker/model/status";
 import { clearMeta } from "../../pacemaker/pcs/commands";
 import { waitUntilStopped } from "./stop";
 import { systemdUnitOf } from "../../pacemaker/model/unit";
-import { mountDirectoryOf } from "../../pacemaker/model/agent";
+import { mountDirectoryOf } from "../../pacemaker/model/mounts";
 
 /** Returns the node on which the takeover of these members has begun, if it is not complete. */
 export function takeoverNodeOf(cib: Cib, members: readonly string[]): string | undefined {

@@ -9,7 +9,7 @@ import {
   type OutdatedMark,
 } from "../../pacemaker/marks/outdated";
 import { objectMark, ownerOf } from "../../pacemaker/marks/owner";
-import type { Cib, Primitive } from "../../pacemaker/model/cib";
+import { type Cib, type Primitive, withContainers } from "../../pacemaker/model/cib";
 import {
   asTemporaryConstraint,
   currentFilesPrefix,
@@ -21,7 +21,6 @@ import { parsePlacement, type Placement } from "../../pacemaker/model/placement"
 import { infinityScore, parseScore } from "../../pacemaker/model/score";
 import { parseXml, renderXml, type XmlElement } from "../../pacemaker/model/xml";
 import { addConstraint, deleteByXPath, replaceConstraint, type PcsCommand } from "../../pacemaker/pcs/commands";
-import { withContainers } from "../../pacemaker/model/lookup";
 import type { Stack, StackFinder } from "../lifecycle/service";
 
 /**

@@ -11,7 +11,7 @@ import { hasOperationInProgress, type ClusterStatus } from "../../pacemaker/mode
 import { intakeProgram, intakeTimeoutSeconds, type Intake, type IntakeRequest } from "./model/intake";
 import { findPostfixStacks, type PostfixStack } from "../model/stacks";
 import { runNodeProgram } from "../../pacemaker/nodes/runProgram";
-import { mountDirectoryOf } from "../../pacemaker/model/agent";
+import { mountDirectoryOf } from "../../pacemaker/model/mounts";
 
 /** An address of a Postfix stack, and a node to test for it. */
 export interface SmtpTarget extends Pick<IntakeRequest, "address" | "instance" | "port" | "ports"> {

@@ -2,11 +2,10 @@
  * Names what reads a resource's files, in words that marks store: `id=RESOURCE`, `unit=UNIT` or `postfix=FOLDER`. They
  * are resolved whenever they are used, because files are rolled out before their reader is in the CIB.
  */
-import type { Cib, Primitive } from "../../pacemaker/model/cib";
+import { type Cib, type Primitive, withContainers } from "../../pacemaker/model/cib";
 import { postfixConfigFolder, postfixInstanceOfUnit } from "./instance";
 import { findPostfixStacks, findPrerequisites, instanceRunBy, type PostfixStack } from "./stacks";
 import { systemdUnitOf } from "../../pacemaker/model/unit";
-import { withContainers } from "../../pacemaker/model/lookup";
 
 const postfixReader = (folder: string): string => `postfix=${folder}`;
 

@@ -24,7 +24,7 @@ import { findNode, readQueue } from "./queues";
 import { poll } from "../../common/poll";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { printable, quoteOutput } from "../../common/toolOutput";
-import { mountDirectoryOf } from "../../pacemaker/model/agent";
+import { mountDirectoryOf } from "../../pacemaker/model/mounts";
 
 export interface DrainResult extends DrainCount {
   readonly node: string;

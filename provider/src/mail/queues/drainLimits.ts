@@ -10,8 +10,8 @@ import type { ClusterSession } from "../../engine/session/clusterSession";
 import { readPlannedPostfix } from "../agents/afterPostfix";
 import { findDeclaredTasks } from "../agents/declaredTasks";
 import { findTiedIds } from "../../pacemaker/model/ties";
-import { mountDirectoryOf } from "../../pacemaker/model/agent";
 import { declaredTies } from "../../engine/preview/earlyTakeover";
+import { mountDirectoryOf } from "../../pacemaker/model/mounts";
 
 /**
  * Warns for each stack with `autoDrain` whose passive nodes lack something that a delivery may need.

@@ -8,7 +8,7 @@ import { locateSpool } from "../spool/model/locate";
 import { instanceRunBy } from "../model/stacks";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { Inputs } from "../../resources/group/schema";
-import { mountDirectoryOf } from "../../pacemaker/model/agent";
+import { mountDirectoryOf } from "../../pacemaker/model/mounts";
 
 /**
  * Returns the ids of these spools. Each must stop while it is still in the group, so that Pacemaker stops Postfix before

@@ -11,7 +11,7 @@ import type { PostfixSetup } from "../comparison/model/sync";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { readPlannedSetups } from "../configuration/plannedPostfix";
 import type { Inputs } from "../../resources/group/schema";
-import { filesystemAgent } from "../../pacemaker/model/agent";
+import { filesystemAgent } from "../../pacemaker/model/mounts";
 
 interface Members {
   readonly addresses: readonly string[];

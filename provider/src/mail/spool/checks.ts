@@ -13,7 +13,7 @@ import type { StrandedMail } from "../queues/strandedMail";
 import { findSpool } from "./model/locate";
 import { instanceRunBy } from "../model/stacks";
 import type { ClusterSession } from "../../engine/session/clusterSession";
-import { mountDirectoryOf } from "../../pacemaker/model/agent";
+import { mountDirectoryOf } from "../../pacemaker/model/mounts";
 
 type Attributes = Parameters<typeof asStrings>[0];
 

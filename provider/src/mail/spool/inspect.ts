@@ -13,7 +13,7 @@ import { findSpool, locateSpool } from "./model/locate";
 import { readQueue, type Queues } from "../queues/queues";
 import { formatDeliveryRemedy, formatHostOptions, type StrandedMail } from "../queues/strandedMail";
 import { quoteOutput } from "../../common/toolOutput";
-import { mountDirectoryOf } from "../../pacemaker/model/agent";
+import { mountDirectoryOf } from "../../pacemaker/model/mounts";
 
 /**
  * Verifies that the nodes can share a spool at the directory. If the cluster mounts nothing there yet, it also verifies

@@ -22,7 +22,7 @@ import { OrderConstraint } from "../../resources/constraints/orderConstraint";
 import { ReplicatedDisk } from "../../machines/replicatedDisk/replicatedDisk";
 import { parseDuration } from "../../pacemaker/model/duration";
 import type { Timeouts, TimeoutsArgs } from "../../engine/sdk/args";
-import { filesystemAgent, withoutTrailingSlash } from "../../pacemaker/model/agent";
+import { filesystemAgent, withoutTrailingSlash } from "../../pacemaker/model/mounts";
 
 export const spoolFields: readonly string[] = [
   "device",

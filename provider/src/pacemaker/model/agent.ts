@@ -1,6 +1,5 @@
 /** Parses the result of a resource agent's `validate-all` action. */
 import { child, parseXml } from "./xml";
-import type { Primitive } from "./cib";
 
 /** A resource agent's answer to whether the given options are valid. */
 export interface AgentValidation {
@@ -49,13 +48,4 @@ export function parseAgentValidation(text: string): AgentValidation | undefined 
     // Exit code 5 is OCF_ERR_INSTALLED: the agent, or a program that it needs, is missing.
     isMissing: status.code === "5",
   };
-}
-
-export const filesystemAgent = "ocf:heartbeat:Filesystem";
-
-export const withoutTrailingSlash = (path: string): string => path.replace(/(?<=.)\/+$/, "");
-
-/** Returns the directory at which a primitive mounts a file system, or undefined if it mounts none. */
-export function mountDirectoryOf({ agent, options }: Pick<Primitive, "agent" | "options">): string | undefined {
-  return agent === filesystemAgent && options.directory ? withoutTrailingSlash(options.directory) : undefined;
 }

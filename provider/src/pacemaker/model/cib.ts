@@ -359,3 +359,7 @@ export function compareVersions(a: CibVersion, b: CibVersion): number {
 export function clonedPrimitives(cib: Cib, content: string): readonly string[] {
   return cib.groups.get(content)?.members ?? (cib.primitives.has(content) ? [content] : []);
 }
+
+/** Returns the id of a primitive, and those of its group and its clone. */
+export const withContainers = ({ id, group, parent }: Primitive): string[] =>
+  [id, group, parent?.id].filter((one) => one !== undefined);

@@ -1,5 +1,4 @@
 /** Indexes that replace a scan of a whole list for each resource. */
-import type { Primitive } from "./cib";
 
 /** Returns the items that have any of the keys, without duplicates and in the order of the indexed list. */
 export type Lookup<Item> = (keys: readonly string[]) => Item[];
@@ -47,7 +46,3 @@ export function indexByResource<Item extends { readonly resource: string }>(item
 export function indexById<Item extends { readonly id: string }>(items: readonly Item[]): Lookup<Item> {
   return indexBy(items, ({ id }) => [id]);
 }
-
-/** Returns the id of a primitive, and those of its group and its clone. */
-export const withContainers = ({ id, group, parent }: Primitive): string[] =>
-  [id, group, parent?.id].filter((one) => one !== undefined);

@@ -5,7 +5,7 @@ import { sameAddress } from "../../../pacemaker/model/network";
 import { isNetworkOnly } from "../../../pacemaker/model/networkMembers";
 import { expandReferences } from "../../configuration/model/expansion";
 import type { PostfixSetup } from "../../comparison/model/sync";
-import { mountDirectoryOf } from "../../../pacemaker/model/agent";
+import { mountDirectoryOf } from "../../../pacemaker/model/mounts";
 
 export const handicapKinds = ["storage", "route", "address", "relay"] as const;
 

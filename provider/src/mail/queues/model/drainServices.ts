@@ -13,7 +13,7 @@ import {
 } from "../../model/instance";
 import { unitsByRole } from "../../model/serverUnits";
 import { findSpool } from "../../spool/model/locate";
-import { mountDirectoryOf } from "../../../pacemaker/model/agent";
+import { mountDirectoryOf } from "../../../pacemaker/model/mounts";
 
 const unitOf = ({ agent }: Primitive): string | undefined => /^(?:systemd|service):(.+)$/.exec(agent)?.[1];
 

@@ -1,6 +1,6 @@
 /** Reads from a node what decides whether a spool can be mounted there, and finds the reasons against it. */
 import { emptyMynetworksOption, instanceShellFunctions } from "../../model/instance";
-import { withoutTrailingSlash } from "../../../pacemaker/model/agent";
+import { withoutTrailingSlash } from "../../../pacemaker/model/mounts";
 
 export interface SpoolFacts {
   readonly queueDirectory: string;

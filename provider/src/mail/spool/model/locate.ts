@@ -2,7 +2,7 @@
 import type { Cib, Primitive } from "../../../pacemaker/model/cib";
 import { defaultPostfixInstance, shortInstanceName } from "../../model/instance";
 import type { QueueStatus } from "../../queues/model/queues";
-import { mountDirectoryOf } from "../../../pacemaker/model/agent";
+import { mountDirectoryOf } from "../../../pacemaker/model/mounts";
 
 /** Returns the queue directory that an instance has unless its main.cf names another, by postmulti's convention. */
 export function defaultQueueDirectory(instance: string): string {
