@@ -9,7 +9,7 @@ import { healthCheckOf, listeningPortsIn } from "../../pacemaker/model/healthChe
 import { isLinkLocal } from "../../pacemaker/model/network";
 import { hasOperationInProgress, type ClusterStatus } from "../../pacemaker/model/status";
 import { intakeProgram, type Intake, type IntakeRequest } from "./model/intake";
-import { mountDirectoryOf } from "../../pacemaker/model/agent";
+import { mountDirectoryOf } from "../../pacemaker/model/mounts";
 import { findPostfixStacks, type PostfixStack } from "../model/stacks";
 import { tryCallNode } from "../../pacemaker/nodes/runProgram";
 

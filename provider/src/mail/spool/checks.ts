@@ -12,7 +12,7 @@ import { formatDeliveryRemedy, formatHostOptions, type StrandedMail } from "../q
 import { findSpool, locateSpool } from "./model/locate";
 import { instanceRunBy } from "../model/stacks";
 import type { ClusterSession } from "../../engine/session/clusterSession";
-import { mountDirectoryOf } from "../../pacemaker/model/agent";
+import { mountDirectoryOf } from "../../pacemaker/model/mounts";
 import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
 import { parseToolOutput, type NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { findOnlineNodes } from "../../pacemaker/nodes/online";
