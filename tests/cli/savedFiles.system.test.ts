@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { after, before, test } from "node:test";
 import { findConnection } from "../../provider/src/cli/connection";
 import { run } from "../../provider/src/cli/run";
-import { withReadableConfig } from "../../provider/src/cli/sshConfig/readableConfig";
+import { notText } from "../../provider/src/common/textEncoding";
 import { resolveHost } from "../../provider/src/cli/sshConfig/resolve";
 import type { Connection } from "../../provider/src/common/connection";
 import { connectionSchema } from "../../provider/src/ssh/connectionSchema";
@@ -17,7 +17,7 @@ import { makeKey } from "../ssh/keys";
 import { scratch } from "../ssh/scratch";
 import { startSshd, type Sshd } from "../ssh/sshd";
 import { createCli } from "../support/cli";
-import { readAsUtf8, savedAs } from "../support/encodings";
+import { readAsUtf8, savedAs, savedAsUtf8 } from "../support/encodings";
 
 delete process.env.SSH_AUTH_SOCK;
 
@@ -72,26 +72,22 @@ for (const [way, save] of Object.entries(savedAs)) {
     assert.equal(stderr, "Pulumi's own preview failed:\nfür später\n");
   });
 
-  test(`--ssh-config, and the files that it includes and names, in ${way}`, async () => {
-    file("conf d/1.conf", save(`HostName ${address}\nPort ${sshd.port}\n`));
-    file("conf d/2.conf", `Port 1\nUser ${sshd.user}\n`);
-    file("conf d/.0.conf", "Port 2\n");
-    const text = `Host other
-      Include ${file("other", save("Port 3\n"))}
-    Host node
-      ProxyJump jump
-    Host *
-      Include "${folder.path}/conf d/*.conf" ${folder.path}/missing # a comment
+  test(`the files that --ssh-config names, in ${way}`, async () => {
+    const text = `HostName ${address}
+      Port ${sshd.port}
+      User ${sshd.user}
       IdentityFile ${file("key", save(key.private))}
       UserKnownHostsFile ${file("known", save(knownHosts()))}
       GlobalKnownHostsFile none\n`;
-    for (const content of [text, save(text)]) {
-      const hop = { ...route(), privateKey: key.private, knownHosts: knownHosts().replace(/^(\S+ \S+ \S+).*/, "$1") };
-      const found = await findConnection(cli, { host: ["node"], "ssh-config": file("config", content) });
-      assert.deepEqual(found, { ...hop, proxy: hop });
-    }
+    assert.deepEqual(await findConnection(cli, { host: ["node"], "ssh-config": file("config", text) }), {
+      ...route(),
+      privateKey: key.private,
+      knownHosts: knownHosts().replace(/^(\S+ \S+ \S+).*/, "$1"),
+    });
   });
+}
 
+for (const [way, save] of Object.entries(savedAsUtf8)) {
   test(`the strings of a connection and of its jump host, from files in ${way}`, async () => {
     for (const index of [0, 1]) {
       const read = (text: string) => readAsUtf8(save(text))[index]!;
@@ -112,62 +108,36 @@ test("the standard input is decoded like a file", () => {
   assert.equal(spawnSync(process.execPath, ["--import", "tsx", "-e", script], options).stdout, "node\n");
 });
 
-test("known_hosts to which PowerShell has appended is read, also for a revoked key", async () => {
-  const values = { host: [address], port: String(sshd.port), user: sshd.user, identity: file("key", key.private) };
-  const appended = (first: string, second: string) =>
-    findConnection(cli, {
-      ...values,
-      "known-hosts": file("known", Buffer.concat([Buffer.from(first), utf16(second)])),
-    });
-  await assertLogin(await appended("# hosts\n", knownHosts()));
-  await assert.rejects(assertLogin(await appended(knownHosts(), `@revoked ${knownHosts()}`)), /revoked/);
-});
-
-test("what cannot be decoded is refused with the cause, and is not quoted", async () => {
+test("a file that cannot be decoded is refused with the cause, and is not quoted", async () => {
   const connection = file("connection", Buffer.from('{\n"password": "sécret" }', "latin1"));
-  await assert.rejects(findConnection(cli, { connection }), {
-    message: `${connection} has a character in line 2 that is neither UTF-8 nor UTF-16. Save it as UTF-8`,
+  await assert.rejects(findConnection(cli, { connection }), { message: `${connection} ${notText}` });
+  const mixed = file("mixed", Buffer.concat([Buffer.from(knownHosts()), utf16(`@revoked ${knownHosts()}`)]));
+  await assert.rejects(findConnection(cli, { host: [address], "known-hosts": mixed }), {
+    message: `${mixed} ${notText}`,
   });
-  const cause = "is neither UTF-8 nor complete UTF-16: it is cut off, mixes both, or is not text. Save it as UTF-8";
-  const binary = file("binary", Buffer.from([0x50, 0x4b, 3, 4, 0, 0]));
-  await assert.rejects(findConnection(cli, { host: [address], "known-hosts": binary }), {
-    message: `${binary} ${cause}`,
-  });
-  const cut = file("cut", utf16("Port 1\n").subarray(0, -1));
-  await assert.rejects(resolveHost("node", { file: file("config", `Include ${cut}\n`) }), {
-    message: `--ssh-config: ${cut} ${cause}`,
-  });
-  await assert.rejects(assertLogin({ ...route(), knownHosts: knownHosts(), password: utf16("sécret").toString() }), {
-    message:
-      `${address}:${sshd.port}: connection.password is UTF-16 that was read as UTF-8, which has destroyed a character ` +
-      "in line 1. Save it as UTF-8.",
-  });
+  const config = file("config", `UserKnownHostsFile ${mixed}\n`);
+  await assert.rejects(findConnection(cli, { host: [address], "ssh-config": config }), /mixed, which cannot.*UTF-16/);
 });
 
-test("an error of ssh names the user's file and line", async () => {
-  const config = file("config", utf16("Host node\r\nNonsense yes\r\n"));
-  await assert.rejects(resolveHost("node", { file: config }), new RegExp(`${config}: line 2: Bad configuration`));
+test("a string of a connection that was read from UTF-16 is refused with the cause", async () => {
+  const given = { privateKey: key.private, knownHosts: knownHosts(), password: "a", privateKeyPassword: "b" };
+  for (const [name, text] of Object.entries(given))
+    await assert.rejects(
+      assertLogin({ ...route(), ...given, [name]: utf16(text).toString() }),
+      new RegExp(`connection.${name} .*UTF-16`),
+    );
+  const hostKeys = { [address]: utf16(sshd.hostKey.public).toString() };
+  await assert.rejects(assertLogin({ ...route(), ...given, hostKeys }), /UTF-16/);
 });
 
-test("ssh still refuses to include a file that others may write", async () => {
-  const open = file("open", "Port 1\n");
-  chmodSync(open, 0o666);
-  const config = file("config", utf16(`Include ${open}\n`));
-  await assert.rejects(resolveHost("node", { file: config }), /Bad owner or permissions on \S+\/open/);
-});
-
-test("ssh gets copies of its default files only if it needs them, and they are removed", async () => {
-  const defaults = { user: file("home/config", "Include more\n"), system: file("etc/config", "Include more\n") };
-  file("etc/more", "Port 1\nUser system\n");
-  file("home/more", Buffer.from("# für mich\r\nPort 2\r\n", "latin1"));
-  assert.equal(await withReadableConfig(undefined, ({ file }) => Promise.resolve(file), defaults), undefined);
-  file("home/more", utf16("Port 2\n"));
-  const { copy, host } = await withReadableConfig(
-    undefined,
-    async ({ file }) => ({ copy: file!, host: await resolveHost("node", { file }) }),
-    defaults,
-  );
-  assert.deepEqual([host.port, host.user, existsSync(dirname(copy))], [2, "system", false]);
+test("a configuration that ssh cannot read is refused with its path and the cause", async () => {
+  const refusal = /\/saved\b[^]*Save it as UTF-8 without a byte order mark/;
+  for (const save of Object.values(savedAs))
+    await assert.rejects(resolveHost("node", { file: file("saved", save("# a comment\nPort 2\n")) }), refusal);
+  for (const content of ["\uFEFFPort 2\n", utf16("Port 2\n"), utf16("Port 2\n").swap16()])
+    await assert.rejects(resolveHost("node", { file: file("config", `Include ${file("saved", content)}\n`) }), refusal);
+  const readable = file("config", Buffer.from("# für mich\r\nPort 2\r\n", "latin1"));
+  assert.equal((await resolveHost("node", { file: readable })).port, 2);
 });
 
 test("an encrypted IdentityFile in UTF-16 selects its key in the agent", async (t) => {

@@ -39,9 +39,7 @@ test("arbitrary text in known_hosts matches no name, and does not hide the entry
   fc.assert(
     fc.property(fc.string({ unit: "binary" }), fc.string(), (text, name) => {
       assert.deepEqual(foundByUs(text, name), []);
-      // These two characters can make the whole file count as UTF-16.
-      const narrow = text.replaceAll("\0", "").replaceAll("\uFFFD", "");
-      assert.equal(parseKnownHosts(`${narrow}\nnode-01 ${key}\n`).at(-1)?.hosts, "node-01");
+      assert.equal(parseKnownHosts(`${text}\nnode-01 ${key}\n`).at(-1)?.hosts, "node-01");
     }),
   );
 });

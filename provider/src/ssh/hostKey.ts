@@ -1,6 +1,6 @@
 /** Parses, formats and compares ssh host keys and their fingerprints. */
 import { createHash } from "node:crypto";
-import { recoverText } from "../common/textEncoding";
+import { findTextProblem } from "../common/textEncoding";
 
 /** A host's public key. `blob` is the key in ssh's wire format, and `type` is the first field of the blob. */
 export interface HostKey {
@@ -88,7 +88,9 @@ export function formatPublicKeyLine(key: HostKey): string {
 
 /** Parses an entry of the connection's `hostKeys`. Returns a `problem` for the user if the entry is invalid. */
 export function parseHostKeyPin(text: string): HostKeyPin | { problem: string } {
-  const words = recoverText(text).text.trim().split(/\s+/);
+  const problem = findTextProblem(text);
+  if (problem !== undefined) return { problem };
+  const words = text.trim().split(/\s+/);
   const [first = "", second] = words;
   if (/^SHA256:/i.test(first)) {
     return words.length === 1 && /^SHA256:[A-Za-z0-9+/]{43}=?$/.test(first)

@@ -2,7 +2,7 @@
 import { utils, type AgentAuthMethod, type AnyAuthMethod, type ParsedKey } from "ssh2";
 import { agentSocketOf, type Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
-import { recoverText, withUnixLineEnds } from "../common/textEncoding";
+import { findTextProblem, withoutByteOrderMarks, withUnixLineEnds } from "../common/textEncoding";
 import { createAgentClient } from "./agent";
 import { restoreKeyLineBreaks } from "./armor";
 import type { Endpoint } from "./endpoint";
@@ -32,15 +32,16 @@ export function loadSshCredentials(
   const fail = (message: string): never => {
     throw new PacemakerError("configuration", `${endpoint.label}: ${message}`, endpoint.host);
   };
-  const [privateKeyPassword, password] = (["privateKeyPassword", "password"] as const).map((name) => {
-    const { text, problem } = recoverText(connection[name] ?? "");
-    return problem === undefined ? normalizePassword(text) : fail(`connection.${name} ${problem}.`);
-  });
-
-  const keyText = connection.privateKey === undefined ? undefined : recoverText(connection.privateKey);
-  const parsed = keyText && parseKey(restoreKeyLineBreaks(withUnixLineEnds(keyText.text)), privateKeyPassword);
-  if (typeof parsed === "string")
-    return fail(keyText?.problem === undefined ? parsed : `${parsed} The key ${keyText.problem}.`);
+  const textOf = (name: "privateKey" | "privateKeyPassword" | "password"): string => {
+    const given = connection[name] ?? "";
+    const problem = findTextProblem(given);
+    return problem === undefined ? withoutByteOrderMarks(given) : fail(`connection.${name} ${problem}.`);
+  };
+  const passphrase = normalizePassword(textOf("privateKeyPassword"));
+  const password = normalizePassword(textOf("password"));
+  const keyText = restoreKeyLineBreaks(withUnixLineEnds(textOf("privateKey")));
+  const parsed = connection.privateKey === undefined ? undefined : parseKey(keyText, passphrase);
+  if (typeof parsed === "string") return fail(parsed);
   const selectedAgentKey = parsed && !parsed.isPrivateKey() ? parsed : undefined;
   if (selectedAgentKey && socket === undefined) {
     return fail(

@@ -1,7 +1,7 @@
 /** Parses OpenSSH's known_hosts format, and matches its entries against host names. */
 import { createHmac } from "node:crypto";
 import { isIPv6, SocketAddress } from "node:net";
-import { recoverText, withUnixLineEnds } from "../common/textEncoding";
+import { withoutByteOrderMarks, withUnixLineEnds } from "../common/textEncoding";
 import { parseHostKey, type HostKey } from "./hostKey";
 
 /** A line of a known_hosts file (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT"). */
@@ -18,7 +18,7 @@ export interface KnownHost {
  * Parses the text of a known_hosts file. Skips the lines that ssh would skip, such as comments and malformed entries.
  */
 export function parseKnownHosts(text: string): KnownHost[] {
-  const lines = withUnixLineEnds(recoverText(text).text).split("\n");
+  const lines = withUnixLineEnds(withoutByteOrderMarks(text)).split("\n");
   return lines.flatMap((line, index) => {
     const entry = parseLine(line, index + 1);
     return entry ? [entry] : [];

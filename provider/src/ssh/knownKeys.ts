@@ -1,11 +1,10 @@
 /** Looks up the trusted host keys of a connection, without contacting the hosts. */
 import type { Connection } from "../common/connection";
-import { recoverText } from "../common/textEncoding";
 import { endpointOf } from "./endpoint";
 import { hostKeyAlgorithms, formatPublicKeyLine } from "./hostKey";
 import { trustedKeyTypes, loadHostTrust } from "./trust";
 
-const pinText = (pin: string): string => recoverText(pin).text.trim();
+const pinText = (pin: string): string => pin.trim();
 
 /**
  * Returns the trusted keys of each host, in the format of `hostKeys`: the host's pinned keys, or else its known_hosts

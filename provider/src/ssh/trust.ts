@@ -4,7 +4,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import type { Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
-import { decodeText } from "../common/textEncoding";
+import { decodeText, findTextProblem, notText } from "../common/textEncoding";
 import {
   hostKeyAlgorithms,
   keyFingerprint,
@@ -66,12 +66,15 @@ export function loadHostTrust(
   files: readonly string[] = defaultKnownHostsFiles(),
 ): HostTrust {
   const pins = parsePinsForHost(connection, endpoint.host);
+  const problem = findTextProblem(connection.knownHosts ?? "");
+  if (problem !== undefined)
+    throw new PacemakerError("configuration", `${endpoint.label}: connection.knownHosts ${problem}.`, endpoint.host);
   const unreadableFiles: string[] = [];
   const read = (file: string): string => {
     const result = readKnownHosts(file);
     if ("text" in result) return result.text;
-    if (pins.length === 0) throw unreadableFileError(file, result.code, endpoint);
-    unreadableFiles.push(`${file} (${result.code})`);
+    if (pins.length === 0) throw unreadableFileError(file, result.cause, endpoint);
+    unreadableFiles.push(`${file} (${result.cause})`);
     return "";
   };
   const texts =
@@ -107,22 +110,23 @@ function parsePinsForHost(connection: Connection, host: string): HostKeyPin[] {
 }
 
 /**
- * Returns the text of a known_hosts file, which is empty if the file does not exist. Returns the code of any other
+ * Returns the text of a known_hosts file, which is empty if the file does not exist. Returns the cause of any other
  * error, so that an unreadable file is not mistaken for an empty one.
  */
-export function readKnownHosts(file: string): { text: string } | { code: string } {
+export function readKnownHosts(file: string): { text: string } | { cause: string } {
   try {
-    return { text: decodeText(readFileSync(file)).text };
+    const text = decodeText(readFileSync(file), { isAscii: true });
+    return text === undefined ? { cause: `it ${notText}` } : { text };
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? String(error);
-    return code === "ENOENT" || code === "ENOTDIR" ? { text: "" } : { code };
+    return code === "ENOENT" || code === "ENOTDIR" ? { text: "" } : { cause: code };
   }
 }
 
-function unreadableFileError(file: string, code: string, endpoint: Endpoint): PacemakerError {
+function unreadableFileError(file: string, cause: string, endpoint: Endpoint): PacemakerError {
   return new PacemakerError(
     "configuration",
-    `${endpoint.label}: cannot verify the host key, because ${file} cannot be read (${code}). ` +
+    `${endpoint.label}: cannot verify the host key, because ${file} cannot be read (${cause}). ` +
       "Make it readable, or set `knownHosts`, or this host's key in `hostKeys`, in the connection.",
     endpoint.host,
   );

@@ -129,7 +129,7 @@ const handwritten = {
   files: {
     senders: { content: "\uFEFFfirst.example OK\r\n" },
     domains: { content: "\uFEFFfirst.example\rtexthash:/etc/postfix/nested\r" },
-    nested: { content: Buffer.from("\uFEFFfirst.example OK\r\n", "utf16le").toString() },
+    nested: { content: "\uFEFFfirst.example OK\r\n" },
   },
 };
 

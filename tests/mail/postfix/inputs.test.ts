@@ -5,7 +5,7 @@ import test, { describe } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { newCluster } from "../../resources/fakeSsh";
 import { declaredPostfixFiles } from "../../../provider/src/mail/configuration/model/desiredFiles";
-import { savedAs } from "../../support/encodings";
+import { savedAsUtf8 } from "../../support/encodings";
 import { postfixConfiguration } from "../../support/provider";
 
 const read = (name: string): string => readFileSync(join(__dirname, "../../../harness/certificates", name), "utf8");
@@ -29,8 +29,13 @@ test("refuses a private key anywhere in the certificate file", async () => {
   assert.deepEqual(await refusals({ tls }), []);
 });
 
-test("accepts a key and a certificate in any encoding, and writes them as PEM", async () => {
-  for (const save of Object.values(savedAs)) {
+test("refuses a key that was read from UTF-16, with the cause", async () => {
+  const key = Buffer.from(`\uFEFF${tls.key}`, "utf16le").toString();
+  assert.match(JSON.stringify(await refusals({ tls: { ...tls, key } })), /UTF-16/);
+});
+
+test("accepts a key and a certificate with any mark and line end, and writes them as PEM", async () => {
+  for (const save of Object.values(savedAsUtf8)) {
     const saved = { key: save(tls.key).toString(), cert: save(tls.cert).toString() };
     assert.deepEqual(await refusals({ tls: saved }), []);
     const files = declaredPostfixFiles({

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { contentDigest } from "../../../provider/src/pacemaker/model/files";
 import { planPostfixFiles } from "../../../provider/src/mail/configuration/model/desiredFiles";
-import { readAsUtf8, savedAs } from "../../support/encodings";
+import { readAsUtf8, savedAsUtf8 } from "../../support/encodings";
 
 const folder = "/etc/postfix";
 const owned = { owner: "root", group: "root", mode: "0644" };
@@ -22,7 +22,7 @@ function written(input: "maps" | "files", contents: Record<string, string>, main
   return Object.fromEntries(Object.keys(contents).map((name) => [name, byPath.get(`${folder}/${name}`)]));
 }
 
-describe("in any encoding, Postfix gets the clean text of", () => {
+describe("with any mark and line end, Postfix gets the clean text of", () => {
   for (const [input, clean, main, master] of [
     ["maps", "a b\nc d\n", ""],
     ["files", "a b\nc d\n", "transport_maps = texthash:/etc/postfix/t"],
@@ -32,7 +32,7 @@ describe("in any encoding, Postfix gets the clean text of", () => {
     ["files", "192.0.2.0/24\n", "", "smtp inet n - y - - smtpd -o mynetworks=/etc/postfix/t"],
   ] as const)
     test(`${input} in "${main}${master ?? ""}"`, () => {
-      for (const [way, save] of Object.entries(savedAs))
+      for (const [way, save] of Object.entries(savedAsUtf8))
         for (const t of readAsUtf8(save(clean)))
           assert.equal(written(input, { t }, main, master).t?.replaceAll("\r\n", "\n").trimEnd(), clean.trimEnd(), way);
     });
@@ -86,12 +86,12 @@ describe("separators", () => {
     });
 });
 
-test("a table that has lost a character is refused with its line, and is not quoted", () => {
+test("a table that was read from UTF-16 is refused, and is not quoted", () => {
   const t = Buffer.from("\uFEFFa b\r\nc user:sécret\r\n", "utf16le").toString();
   for (const input of ["maps", "files"] as const)
     assert.throws(() => written(input, { t }, "x = texthash:/etc/postfix/t"), {
       message:
-        "p: the content of /etc/postfix/t is UTF-16 that was read as UTF-8, which has destroyed a character in line 2. " +
+        "p: the content of /etc/postfix/t has a NUL character, or was read from a file in UTF-16. " +
         "Save it as UTF-8. Nothing was changed.",
     });
 });

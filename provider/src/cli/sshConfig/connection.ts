@@ -30,7 +30,7 @@ type Overrides = Pick<Connection, "privateKey" | "knownHosts" | "timeoutFactor">
 /**
  * Builds the connection to the hosts. If several keys are possible, logs in to find one that is accepted.
  *
- * @throws WrongUsage, before any host is contacted, if one connection cannot describe all of the hosts
+ * @throws UsageError, before any host is contacted, if one connection cannot describe all of the hosts
  */
 export async function buildSshConfigConnection(
   cli: Cli,
@@ -99,7 +99,7 @@ function describeJump(jump: ResolvedHost | undefined): string {
   return `${jump.user}@${label}${jump.jump ? ` through ${describeJump(jump.jump)}` : ""}`;
 }
 
-/** Throws WrongUsage unless all hosts have the same value for a setting. */
+/** Throws UsageError unless all hosts have the same value for a setting. */
 function requireSame(
   hosts: readonly ResolvedHost[],
   setting: string,
@@ -114,7 +114,7 @@ function requireSame(
 }
 
 /**
- * Returns the connection if it passes the schema. Otherwise throws WrongUsage with the ssh alias of each invalid host.
+ * Returns the connection if it passes the schema. Otherwise throws UsageError with the ssh alias of each invalid host.
  */
 function validateConnection(hosts: readonly ResolvedHost[], connection: Connection): Connection {
   const { error } = connectionSchema.safeParse(connection);

@@ -32,7 +32,7 @@ type AgentKeys = ReadonlyMap<string, string>;
 /**
  * Returns the logins that may work on all of the hosts, in the order of their identity files. No host is contacted.
  *
- * @throws WrongUsage if no login is possible
+ * @throws UsageError if no login is possible
  */
 export async function findLoginCandidates(
   hosts: readonly ResolvedHost[],

@@ -34,7 +34,7 @@ function readKnownHostsFiles({ alias, knownHostsFiles }: ResolvedHost): string {
       const result = readKnownHosts(file);
       if ("text" in result) return result.text;
       throw new UsageError(
-        `--ssh-config: the host keys of ${alias} are in ${file}, which cannot be read (${result.code})`,
+        `--ssh-config: the host keys of ${alias} are in ${file}, which cannot be read (${result.cause})`,
       );
     })
     .join("\n");

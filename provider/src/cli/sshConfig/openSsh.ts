@@ -13,7 +13,7 @@ export interface OpenSshResult {
 /**
  * Runs an OpenSSH program locally. A failure or a timeout is returned as `problem`.
  *
- * @throws WrongUsage if the program is not installed
+ * @throws UsageError if the program is not installed
  */
 export function runOpenSsh(
   program: "ssh" | "ssh-add",

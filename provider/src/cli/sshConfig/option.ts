@@ -34,7 +34,7 @@ export const looksLikeFile = (arg: string): boolean => arg === "" || arg.include
 /**
  * Returns the absolute path of the option's FILE, or undefined if ssh should read its default configuration files.
  *
- * @throws WrongUsage if FILE is neither a regular file nor the null device
+ * @throws UsageError if FILE is neither a regular file nor the null device
  */
 export function sshConfigFile(value: string): string | undefined {
   if (value === noFilePlaceholder) return undefined;

@@ -1,10 +1,9 @@
 /** Resolves a host name with `ssh -G`, which prints the settings that ssh would use and does not connect. */
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { maxJumpHosts } from "../../common/jumpHostLimit";
 import { UsageError } from "../usage";
 import { runOpenSsh } from "./openSsh";
-import { withReadableConfig, type ReadableConfig } from "./readableConfig";
 import { groupEntries } from "../../common/groups";
 
 /** The ssh settings for one host name, as `ssh -G` reports them. */
@@ -35,8 +34,6 @@ export interface SshOptions {
   readonly jumps?: string | undefined;
 }
 
-type QueryOptions = SshOptions & ReadableConfig;
-
 /** The values that `ssh -G` printed for each keyword. Keywords are in lower case. */
 type SshSettings = ReadonlyMap<string, readonly string[]>;
 
@@ -54,14 +51,29 @@ const unsupportedKeywords = {
 /**
  * Resolves a host name and, recursively, its jump hosts.
  *
- * @throws WrongUsage if ssh fails, or if the host needs a setting that a connection does not support
+ * @throws UsageError if ssh fails, or if the host needs a setting that a connection does not support
  */
-export function resolveHost(alias: string, options: SshOptions): Promise<ResolvedHost> {
-  return withReadableConfig(options.file, (config) => resolveHop(alias, { ...options, ...config }, []));
+export async function resolveHost(alias: string, options: SshOptions): Promise<ResolvedHost> {
+  assertReadableBySsh(options.file ?? expandHome("~/.ssh/config"));
+  return resolveHop(alias, options, []);
+}
+
+const savedWrongly = "Save it as UTF-8 without a byte order mark, and with LF or CRLF as line ends";
+
+/** ssh may skip settings without a word if a file has NUL bytes, as UTF-16 does, or CR alone as its line end. */
+function assertReadableBySsh(file: string): void {
+  let text: string;
+  try {
+    text = readFileSync(file, "utf8");
+  } catch {
+    // ssh skips or reports a file that cannot be opened.
+    return;
+  }
+  if (/\0|\r[^\r\n]/.test(text)) throw new UsageError(`--ssh-config: ssh cannot read ${file}. ${savedWrongly}`);
 }
 
 /** @param hostsBehind the names of the hosts that are reached through this one, if it is a jump host */
-async function resolveHop(alias: string, options: QueryOptions, hostsBehind: readonly string[]): Promise<ResolvedHost> {
+async function resolveHop(alias: string, options: SshOptions, hostsBehind: readonly string[]): Promise<ResolvedHost> {
   if (alias === "" || alias.startsWith("-")) throw new UsageError(`--ssh-config: "${alias}" is not a host name`);
   if (hostsBehind.length > maxJumpHosts) throw jumpChainError(hostsBehind);
   const settings = await querySsh(alias, options);
@@ -115,7 +127,7 @@ function jumpChainError(chain: readonly string[]): UsageError {
 }
 
 /** Resolves a ProxyJump list. As in ssh, the last hop is resolved with the earlier hops as its own ProxyJump. */
-function resolveJump(jumps: string, config: ReadableConfig, hostsBehind: readonly string[]): Promise<ResolvedHost> {
+function resolveJump(jumps: string, config: SshOptions, hostsBehind: readonly string[]): Promise<ResolvedHost> {
   const hops = jumps.split(",");
   const last = hops.pop()!;
   const [, user, bracketedHost, plainHost, port] =
@@ -135,11 +147,14 @@ export function sshArguments({ file, user, port, jumps }: SshOptions): string[] 
 }
 
 /** Runs `ssh -G` for a host name, and parses its output. */
-async function querySsh(alias: string, options: QueryOptions, extraArgs: readonly string[] = []): Promise<SshSettings> {
+async function querySsh(alias: string, options: SshOptions, extraArgs: readonly string[] = []): Promise<SshSettings> {
   const args = ["-G", "-T", ...sshArguments(options), ...extraArgs, "--", alias];
   const { stdout, problem } = await runOpenSsh("ssh", args);
-  if (problem !== undefined)
-    throw new UsageError(`--ssh-config: "ssh -G ${alias}" failed: ${options.withOriginalPaths(problem)}`);
+  if (problem !== undefined) {
+    // ssh names the file, and quotes its byte order mark in octal as a part of an unknown keyword.
+    const advice = /\\357\\273\\277|\\377\\376|\\376\\377/.test(problem) ? `\n${savedWrongly}` : "";
+    throw new UsageError(`--ssh-config: "ssh -G ${alias}" failed: ${problem}${advice}`);
+  }
   return groupEntries([...stdout.matchAll(/^(\S+) (.*)$/gm)].map(([, keyword = "", value = ""]) => [keyword, value]));
 }
 
@@ -147,7 +162,7 @@ async function querySsh(alias: string, options: QueryOptions, extraArgs: readonl
  * Expands `~`, tokens and variables in an IdentityFile path. `ssh -G` prints IdentityFile unexpanded, so the path is
  * passed as ControlPath, which supports the same tokens and variables and which ssh does expand.
  */
-async function expandPath(path: string, alias: string, options: QueryOptions): Promise<string> {
+async function expandPath(path: string, alias: string, options: SshOptions): Promise<string> {
   if (!/[%$]|^~[^/]/.test(path)) return expandHome(path);
   const option = `ControlPath="${path.replace(/["\\]/g, "\\$&")}"`;
   const settings = await querySsh(alias, options, ["-o", option]);

@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { posix } from "node:path";
 import { debian, distributions, isAuthorityBundle } from "../../../common/distributions";
 import { quoteArgv } from "../../../common/quote";
-import { recoverText } from "../../../common/textEncoding";
+import { withoutByteOrderMarks } from "../../../common/textEncoding";
 import { normalizeMapText } from "../../../mail/configuration/model/mapText";
 import { builtTablePath, isBuiltType } from "../../../mail/configuration/model/maps";
 import { formatOfTableType } from "../../../mail/configuration/model/textFormats";
@@ -168,7 +168,8 @@ function prepareContent(
     text,
     dropped.map(({ line }) => line!),
   );
-  const isNormalized = table && normalizeMapText(recoverText(content).text, formatOfTableType(table.type)) !== content;
+  const isNormalized =
+    table && normalizeMapText(withoutByteOrderMarks(content), formatOfTableType(table.type)) !== content;
   const contentNotes = [
     !isUtf8(found.content) && note("changed", path, "Its comments are converted from Latin-1 to UTF-8."),
     dropped.length > 0 &&

@@ -1,5 +1,6 @@
 /** Finds the certificates of Postfix that cannot be used, have expired or will expire soon. */
 import { X509Certificate, createPrivateKey } from "node:crypto";
+import { findTextProblem } from "../../../common/textEncoding";
 import type { ServerCertificate } from "../../intake/model/delivery";
 
 const warningDays = 7;
@@ -10,6 +11,10 @@ const dayMs = 86_400_000;
  * valid.
  */
 export function findTlsProblem(key: string, cert: string): { path: string; message: string } | undefined {
+  for (const [path, text] of Object.entries({ key, cert })) {
+    const message = findTextProblem(text);
+    if (message !== undefined) return { path, message };
+  }
   // The certificate file is world-readable on the nodes, and the state stores it unencrypted.
   if (/BEGIN [A-Z ]*PRIVATE KEY/.test(cert))
     return { path: "cert", message: "contains a private key: remove the key from it" };

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { errorMessage, PacemakerError } from "../../../common/errors";
-import { recoverText } from "../../../common/textEncoding";
+import { decoderFor, notText, withoutByteOrderMarks } from "../../../common/textEncoding";
 import { hasAddressKeys, normalizeMapText, withAliasColons } from "./mapText";
 import type { TextFormat } from "./textFormats";
 
@@ -45,20 +45,16 @@ function* blocksOf(path: string): Generator<Buffer> {
 
 /** Yields the text in pieces that end before an entry, so that an entry stays with its continuation lines. */
 function* entriesOf(path: string): Generator<string> {
-  const encodings: Readonly<Record<string, string>> = { fffe: "utf-16le", feff: "utf-16be" };
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   const decode = (block?: Buffer): string => {
-    decoder ??= new TextDecoder(encodings[block?.toString("hex", 0, 2) ?? ""], { fatal: true });
+    decoder ??= decoderFor(block ?? Buffer.alloc(0));
     try {
       const text = decoder.decode(block, { stream: block !== undefined });
       if (!text.includes("\0")) return text;
     } catch {
       // The refusal follows.
     }
-    throw refusal(
-      path,
-      "is neither UTF-8 nor UTF-16 with a byte order mark, or has a NUL character. Save it as UTF-8 text",
-    );
+    throw refusal(path, notText);
   };
   let rest = "";
   for (const block of blocksOf(path)) {
@@ -72,7 +68,7 @@ function* entriesOf(path: string): Generator<string> {
 
 function* preparedPieces(path: string, format: TableFormat): Generator<string> {
   for (const piece of entriesOf(path)) {
-    const text = normalizeMapText(recoverText(piece).text, format === "aliases" ? "table" : format);
+    const text = normalizeMapText(withoutByteOrderMarks(piece), format === "aliases" ? "table" : format);
     yield format === "aliases" ? withAliasColons(text) : text;
   }
 }
