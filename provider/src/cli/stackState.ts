@@ -2,7 +2,9 @@
 import { z } from "zod";
 import { guessSameness } from "../engine/session/sameCluster";
 import type { StackResource } from "./status/drift";
-import { withMonitorsInOperations } from "../engine/lifecycle/storedMonitors";
+import { openState } from "../engine/lifecycle/stateFormat";
+import type { Properties } from "../engine/manifest/inputs";
+import { resourceTypes } from "../registry";
 import { containsExportedSecret, revealExportedSecrets } from "./connection";
 import { StackQueries } from "./stackQueries";
 import { resourceStateSchema, type ResourceState } from "./preview/steps";
@@ -45,10 +47,12 @@ export async function parseClusterResources(text: string, session: ClusterSessio
   const resources = (deployment?.resources ?? []).flatMap(({ urn, type, inputs, outputs }) => {
     const kind = typeNameFromToken(type);
     if (kind === undefined) return [];
+    const stored = revealExportedSecrets({ ...inputs, ...outputs }) as Properties;
+    const resourceType = resourceTypes.get(kind);
     return {
       name: urn.split("::").at(-1)!,
       kind,
-      state: withMonitorsInOperations(revealExportedSecrets({ ...inputs, ...outputs }) as StackResource["state"]),
+      state: resourceType ? openState(resourceType, stored) : stored,
       secrets: Object.keys(inputs)
         .filter((name) => containsExportedSecret(inputs[name]) || containsExportedSecret(outputs[name]))
         .map((name) => (name === "monitors" ? "operations" : name)),

@@ -45,6 +45,7 @@ async function storeInPlainText(project: Project): Promise<void> {
     for (const name of (outputs.__encrypted ?? []) as string[])
       for (const values of [inputs, outputs]) values[name] = revealExportedSecrets(values[name]);
     delete outputs.__encrypted;
+    delete outputs.__format;
   }
   const file = join(project.dir, "state.json");
   writeFileSync(file, JSON.stringify(state));

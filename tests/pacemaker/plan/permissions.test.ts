@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { changedInputs } from "../../../provider/src/engine/lifecycle/changedInputs";
+import { openState } from "../../../provider/src/engine/lifecycle/stateFormat";
 import type { Permissions } from "../../../provider/src/pacemaker/model/files";
 import {
   fileDefaults,
@@ -105,11 +106,13 @@ for (const [name, input, former] of [
 ] as const)
   test(`the defaults that 0.7.0 has stored in ${input} of ${name} cause an update only for an open key`, () => {
     const type = resourceTypes.get(name)!;
-    const changes = (content: string, stored: string): string[] => {
+    const changes = (content: string, stored: string, __format?: number): string[] => {
       const news = type.normalize({ [input]: { "/etc/file": { content } } });
-      return changedInputs(type, { ...news, [input]: { "/etc/file": { content, ...parse(stored) } } }, news);
+      const state = { ...news, [input]: { "/etc/file": { content, ...parse(stored) } }, __format };
+      return changedInputs(type, openState(type, state, news), news);
     };
     assert.deepEqual(changes("text", former), []);
+    assert.deepEqual(changes("text", former, 11), [input]);
     assert.deepEqual(changes("text", "root:root 0600"), [input]);
     assert.deepEqual(changes(key, former), input === "maps" ? [] : [input]);
   });

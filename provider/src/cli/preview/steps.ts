@@ -8,6 +8,7 @@ import {
   markChangedSecrets,
   secretPlaceholder,
 } from "../../engine/preview/secrets";
+import { openState } from "../../engine/lifecycle/stateFormat";
 import { withMonitorsInOperations } from "../../engine/lifecycle/storedMonitors";
 import { resourceTypes } from "../../registry";
 import { typeNameFromToken } from "../typeTokens";
@@ -137,17 +138,21 @@ export function parsePulumiPreview(text: string, stackStates?: readonly Resource
           hasSecretInputs(inputs),
       )
       .map(({ urn }) => urn.split("::").at(-1)!),
-    operations: stepsWithInputs.map(({ op, urn, verb, kind, inputs, oldState, newState }) => ({
-      urn,
-      verb,
-      type: resourceTypes.get(kind) ?? unknownResourceType(kind, urn),
-      inputs,
-      name: urn.split("::").at(-1)!,
-      ...(oldState && verb !== "delete" && op !== "create-replacement" ? { previous: withOutputs(oldState)! } : {}),
-      ...(verb !== "delete" && fileChanges.get(urn) && { fileChanges: fileChanges.get(urn) }),
-      isReplacement: op === "create-replacement" || op === "delete-replaced",
-      after: verb === "delete" ? (dependents.get(urn) ?? []) : dependenciesOf(newState),
-    })),
+    operations: stepsWithInputs.map(({ op, urn, verb, kind, inputs, oldState, newState }) => {
+      const type = resourceTypes.get(kind) ?? unknownResourceType(kind, urn);
+      const previous = oldState && openState(type, withOutputs(oldState)!, inputs);
+      return {
+        urn,
+        verb,
+        type,
+        inputs,
+        name: urn.split("::").at(-1)!,
+        ...(previous && verb !== "delete" && op !== "create-replacement" ? { previous } : {}),
+        ...(verb !== "delete" && fileChanges.get(urn) && { fileChanges: fileChanges.get(urn) }),
+        isReplacement: op === "create-replacement" || op === "delete-replaced",
+        after: verb === "delete" ? (dependents.get(urn) ?? []) : dependenciesOf(newState),
+      };
+    }),
     errors: (diagnostics ?? []).flatMap(({ severity, message }) =>
       severity === "error" && message !== undefined ? [message.trim()] : [],
     ),
@@ -190,10 +195,6 @@ function stackOf(urn: string): string {
   return urn.split("::").slice(0, 2).join("::");
 }
 
-/**
- * Matches this package's type tokens: those of the TypeScript dynamic providers, and those of the plugin for other
- * languages.
- */
 /** Converts what the plugin has stored to the form that the handlers take. */
 function toHandlerState(state: ResourceState | undefined): ResourceState | undefined {
   return (

@@ -23,6 +23,7 @@ import { schemaFailures, holdsUnknown, unknownValue, type CheckFailure } from ".
 import { findProgramConflict, warnOfUndeclaredGroup, warnOfUnlistedMembers } from "../lifecycle/validate";
 import { maskSecrets } from "../../common/secretSet";
 import { declaredSecrets } from "../lifecycle/inputSecrets";
+import { openState } from "../lifecycle/stateFormat";
 import { xmlFailures } from "./cibText";
 
 export async function check(
@@ -38,7 +39,7 @@ export async function check(
   if (tooManyJumpHosts) return tooManyJumpHosts;
 
   const inputs = normalizedInputs(type, news);
-  const previous = withoutHiddenInputs(olds);
+  const previous = openState(type, withoutHiddenInputs(olds), inputs);
   delete previous.__kept;
   const { secretPaths = [] } = info;
   if (secretPaths.length > 0) deployment.secretPaths.set(changeKey(type, inputs), secretPaths);

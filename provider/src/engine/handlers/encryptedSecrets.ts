@@ -5,16 +5,17 @@
 import { isPartialError } from "../lifecycle/boundary";
 import type { SecretPaths } from "../lifecycle/inputSecrets";
 import type { ResourceType } from "../lifecycle/resourceType";
+import { withFormat } from "../lifecycle/stateFormat";
 import { findUnmarkedSecrets } from "../lifecycle/stateSecrets";
 import { resourceInfoOf } from "../manifest/codec";
 import type { Properties } from "../manifest/inputs";
 import type { Handlers } from "./handlers";
 
-/** Returns handlers whose inputs and states have their secrets marked in the format of Pulumi's protocol. */
+/** Returns handlers whose answers Pulumi can store: with their secrets marked, and a new state with its format. */
 export function withEncryptedSecrets(type: ResourceType, handlers: Handlers): Handlers {
   const markFailure = (error: unknown): never => {
     const failure = error as { properties: Properties };
-    if (isPartialError(error)) failure.properties = markState(type, failure.properties);
+    if (isPartialError(error)) failure.properties = markState(type, withFormat(failure.properties));
     throw error;
   };
   return {
@@ -33,11 +34,11 @@ export function withEncryptedSecrets(type: ResourceType, handlers: Handlers): Ha
     },
     async create(inputs) {
       const result = await handlers.create(inputs).catch(markFailure);
-      return { ...result, outs: markState(type, result.outs) };
+      return { ...result, outs: markState(type, withFormat(result.outs)) };
     },
     async update(id, olds, news) {
       const { outs } = await handlers.update(id, olds, news).catch(markFailure);
-      return { outs: markState(type, outs) };
+      return { outs: markState(type, withFormat(outs)) };
     },
     async read(id, state) {
       const result = await handlers.read(id, state);

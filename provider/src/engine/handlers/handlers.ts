@@ -15,7 +15,7 @@ import { maskConflict } from "./maskedConflicts";
 import { read } from "./read";
 import type { ResourceType } from "../lifecycle/resourceType";
 import type { CheckFailure } from "../lifecycle/schema";
-import { withMonitorsInOperations } from "../lifecycle/storedMonitors";
+import { openState } from "../lifecycle/stateFormat";
 import { update } from "./update";
 import { findComponentFailures } from "./wholeComponent";
 import { secretsOf } from "../lifecycle/inputSecrets";
@@ -62,14 +62,10 @@ export function createHandlers(deployment: Deployment, type: ResourceType, known
     }
   };
 
-  /** Converts a state that the plugin wrote, so that the dynamic provider can take the resource over. */
-  const stored = (state: Properties | undefined): Properties =>
-    type.inputNames.includes("operations") ? withMonitorsInOperations(state ?? {}) : (state ?? {});
-
   return {
     check: (olds, news) =>
       call(news, async (context) => {
-        const state = stored(olds);
+        const state = olds ?? {};
         const result = await check(context, state, news);
         const refused = (failures: readonly CheckFailure[]) => ({
           ...result,
@@ -88,7 +84,7 @@ export function createHandlers(deployment: Deployment, type: ResourceType, known
       call(
         news,
         async (context) => {
-          const state = stored(olds);
+          const state = openForDiff(type, olds, news);
           const result = await diff(context, state, news);
           const refusal = await recordDiff(context, state, news, result);
           if (refusal) throw errorWithoutStack(messageOf(refusal));
@@ -97,8 +93,19 @@ export function createHandlers(deployment: Deployment, type: ResourceType, known
         olds,
       ),
     create: atBoundary((news) => call(news, (context) => create(context, news))),
-    update: atBoundary((_id, olds, news) => call(news, (context) => update(context, stored(olds), news), olds)),
-    read: atBoundary((id, state) => call(state, (context) => read(context, id, state))),
-    delete: atBoundary((_id, state) => call(state, (context) => deleteResource(context, state))),
+    update: atBoundary((_id, olds, news) =>
+      call(news, (context) => update(context, openState(type, olds, news), news), olds),
+    ),
+    read: atBoundary((id, state) => call(state, (context) => read(context, id, openState(type, state)))),
+    delete: atBoundary((_id, state) => call(state, (context) => deleteResource(context, openState(type, state)))),
   };
+}
+
+/** `diff` is not wrapped by `atBoundary`, so Pulumi would print the stack trace of a refusal. */
+function openForDiff(type: ResourceType, olds: Properties | undefined, news: Properties): Properties {
+  try {
+    return openState(type, olds ?? {}, news);
+  } catch (error) {
+    throw errorWithoutStack(messageOf(error));
+  }
 }

@@ -28,7 +28,7 @@ export function changedInputs(
   state: Properties,
   news: Properties,
 ): string[] {
-  const olds = declaredInputs?.(state, news) ?? state;
+  const olds = declaredInputs?.(state) ?? state;
   return inputNames.filter(
     (name) => !restrictions.includes(name) && (holdsUnknown(news[name]) || !isDeepStrictEqual(olds[name], news[name])),
   );

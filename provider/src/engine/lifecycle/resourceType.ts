@@ -144,6 +144,8 @@ export interface ResourceType<Given = Inputs, Outputs = Properties>
   readonly schema: z.ZodObject;
   /** Adds defaults, and converts values to their canonical spelling. It leaves unknown values as they are. */
   readonly normalize: (inputs: Properties) => Properties;
+  /** The type's own steps from an earlier format of the state to the current one. Only `openState` calls it. */
+  readonly upgradeState?: (state: Properties, format: number, news: Properties | undefined) => Properties;
 }
 
 /** All resource types, by name. */

@@ -88,11 +88,8 @@ export interface TypeFacts<Given> {
   readonly ownsConnection?: boolean;
   /** Whether every update calls `apply`, also if only inputs that control the provider have changed. */
   readonly appliesEveryUpdate?: boolean;
-  /**
-   * For a type whose state has more in an input than the program has declared: returns the state with the inputs as
-   * declared. `news` has the inputs with which the result is compared, if there are any.
-   */
-  readonly declaredInputs?: (state: Properties, news?: Properties) => Properties;
+  /** For a type whose state has more in an input than the program has declared: returns the state with that removed. */
+  readonly declaredInputs?: (state: Properties) => Properties;
   /** The section of the CIB that holds the settings, if the resource has no element of its own. */
   readonly cibSection?: string;
   /** Returns the settings that only one resource may declare, in words: "the property stonith-enabled". */

@@ -143,11 +143,7 @@ export const postfixConfiguration: ResourceType = define<PostfixConfigurationOut
     ...(maps === undefined ? {} : { maps: normalizeMaps({ ...inputs, maps, unit: unitName }) }),
     ...(files === undefined ? {} : { files: withDeclaredModes(files, postfixFileDefaults) }),
   }),
-  declaredInputs: (state, news) => ({
-    ...state,
-    maps: withoutFormerDefaults(state.maps, news?.maps, mapDefaults),
-    files: withoutFormerDefaults(state.files, news?.files, postfixFileDefaults),
-  }),
+  upgradeState: withoutFormerDefaults({ maps: mapDefaults, files: postfixFileDefaults }),
   ...lifecycle,
   async preflight(request) {
     const { session, inputs } = request;

@@ -50,7 +50,7 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
   hasCibId: false,
   providedFiles: ({ files }) => Object.keys(files ?? {}),
   normalize: (inputs) => ({ ...inputs, files: withDeclaredModes(inputs.files, fileDefaults) }),
-  declaredInputs: (state, news) => ({ ...state, files: withoutFormerDefaults(state.files, news?.files, fileDefaults) }),
+  upgradeState: withoutFormerDefaults({ files: fileDefaults }),
   ...lifecycle,
   outsideCib: { ...lifecycle.outsideCib!, installedAgents: ({ activate }) => reprobedIds(activate) },
   async validate({ session, inputs }) {

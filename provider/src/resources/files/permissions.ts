@@ -1,6 +1,7 @@
 /** How the handlers store, compare and report the permissions of declared files. pacemaker/plan/permissions.ts chooses them. */
 import { groupEntries } from "../../common/groups";
 import type { FilesNode } from "../../engine/files/inspect";
+import type { ResourceType } from "../../engine/lifecycle/resourceType";
 import { isProperties, type Properties } from "../../engine/manifest/inputs";
 import { padFileMode, type DesiredFile } from "../../pacemaker/model/files";
 import {
@@ -33,10 +34,22 @@ export function withDeclaredModes(files: unknown, defaults: PermissionDefaults):
 }
 
 /**
- * Release 0.7.0 and earlier stored the defaults as if the program had declared them. Returns the stored files without
+ * Returns the upgrade of a state up to format 10, which has the defaults as if the program had declared them. It removes
  * them, so that they cause no update. A key that everybody may read keeps them, because it needs one.
  */
-export function withoutFormerDefaults(stored: unknown, declared: unknown, defaults: PermissionDefaults): unknown {
+export function withoutFormerDefaults(
+  defaultsByInput: Readonly<Record<string, PermissionDefaults>>,
+): NonNullable<ResourceType["upgradeState"]> {
+  return (state, format, news) => {
+    if (format > 10) return state;
+    const upgraded = { ...state };
+    for (const [input, defaults] of Object.entries(defaultsByInput))
+      if (input in state) upgraded[input] = withoutDefaults(state[input], news?.[input], defaults);
+    return upgraded;
+  };
+}
+
+function withoutDefaults(stored: unknown, declared: unknown, defaults: PermissionDefaults): unknown {
   return mapFiles(stored, (file, path) => {
     const now = isProperties(declared) ? declared[path] : undefined;
     if (!isProperties(now) || now.mode !== "") return file;
