@@ -139,7 +139,6 @@ new pacemaker.OrderConstraint("binding", { first: b, then: c });
       <rsc_location id="drbd-fence-by-handler-r0-a" rsc="a">
         <rule id="drbd-fence-by-handler-r0-rule-a" role="Promoted" score="-INFINITY">
           <expression id="e" attribute="#uname" operation="ne" value="node-01"/></rule></rsc_location>
-      <rsc_location id="cli-standby-a" rsc="a" node="node-01" score="-INFINITY"/>
       <rsc_location id="pcs-relocate-a" rsc="a" node="node-02" score="INFINITY"/>`;
     assert.equal(
       programOf(cibWith(dummy("a"), { constraints })),
@@ -148,7 +147,6 @@ new pacemaker.Primitive("a", { agent: "ocf:pacemaker:Dummy" });
 
 // Not declared, and left unchanged:
 // - drbd-fence-by-handler-r0-a was created by DRBD, which removes it once the data is synchronized
-// - cli-standby-a is an operator's move or ban (run "pcs constraint delete cli-standby-a" to remove it)
 // - pcs-relocate-a is an operator's move or ban (run "pcs resource relocate clear" to remove it)
 `,
     );

@@ -13,9 +13,6 @@ import {
   desiredStandbyConstraints,
 } from "../../../provider/src/pacemaker/model/hotStandby";
 import { desiredNetworkConstraints } from "../../../provider/src/pacemaker/model/networkMembers";
-import { drainInputs } from "../../../provider/src/pacemaker/model/stackAgents";
-import { planPrimitive } from "../../../provider/src/pacemaker/plan/primitive";
-import { declaredOperations } from "../../../provider/src/resources/primitive/operationsSchema";
 import { renderXml } from "../../../provider/src/pacemaker/model/xml";
 import { cibWith, suites } from "../../pacemaker/model/fixtures";
 import { dummy, primitive } from "./primitives";
@@ -523,28 +520,6 @@ test("neither a gate nor its marks are declared beside their stack", () => {
   const { sections, undeclared } = adoptCib(parseCib(text), new Map());
   const statements = buildStatements(sections.flatMap(({ declarations }) => declarations));
   assert.deepEqual([statements.map(({ className }) => className), undeclared], [["SmtpStack"], []]);
-});
-
-test("the agents of 0.3.0 are recognized, and their adoption updates their operations", () => {
-  const { resources, constraints } = joined(cold, check(), preference("smtp_service"), grace("smtp_service"), drain);
-  const released = resources
-    .replace(/<op id="\w+-p"[^>]*>/g, "")
-    .replace(/(name="(?:monitor|start)"[^>]*on-fail=)"ignore"/g, '$1"restart"');
-  const cib = parseCib(cibWith(released, { constraints }));
-  const declarations = adoptCib(cib, new Map()).sections.flatMap((section) => section.declarations);
-  const stack = buildStatements(declarations).find(({ className }) => className === "SmtpStack");
-  assert.deepEqual(stack?.inputs, withOnly({ healthCheck: {}, gracePeriod: "10s", autoDrain: true }));
-
-  const inputs = drainInputs("smtp_service");
-  const declared = {
-    id: "smtp_drain",
-    clone: "smtp_drain-clone",
-    agents: [inputs.agent],
-    meta: {},
-    options: {},
-    operations: declaredOperations(inputs)!,
-  };
-  assert.match(planPrimitive(cib, declared).join("\n"), /smtp_drain-probe/);
 });
 
 test("keeps an empty listeningPorts in the inputs of a stack", () => {

@@ -216,7 +216,7 @@ async function upgradeAgents(t: TestContext, recording: Recording) {
     assert.doesNotMatch(stdout, /(healthCheck|acceptsMail|autoDrain): false/);
   };
 
-  await t.test("adopt recognizes the released agents", assertAdoptable);
+  if (recording.name === "format-7") await t.test("adopt recognizes the released agents", assertAdoptable);
 
   await t.test("a plain up replaces the agents, and neither restarts nor moves Postfix or the address", async () => {
     const before = await activity(lab, recording);
@@ -390,11 +390,6 @@ async function upgradeFormedCluster(t: TestContext, recording: Recording) {
   assert.equal((await statuses(lab)).get("smtp_check")?.role, "Started");
   assert.equal(await banner(lab), "220 node-01.lab.example recorded");
   const project = await importStack(t, lab, recording, { credentials, ownProcesses: true });
-
-  await t.test("adopt recognizes the released health check", async () => {
-    const { stdout, stderr } = await ours(lab, ["adopt"]);
-    assert.match(stdout, /healthCheck: \{ acceptsMail: false, network: false \}/, stderr);
-  });
 
   await t.test("the agent and the script of the crash report are replaced, and nothing restarts", async () => {
     const updates = ["update smtp_service", "update mail"];

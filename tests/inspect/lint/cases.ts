@@ -482,20 +482,7 @@ export const cases: Readonly<Record<string, Case>> = {
           }),
         },
       ] as const,
-      // "pcs resource clear" ends neither of these.
-      [
-        "web",
-        "pcs constraint delete cli-standby-web",
-        {
-          resources: web(),
-          constraints: constraint("location", {
-            id: "cli-standby-web",
-            rsc: "web",
-            node: "node-01",
-            score: "-INFINITY",
-          }),
-        },
-      ] as const,
+      // "pcs resource clear" does not end this one.
       [
         "web",
         "pcs resource relocate clear",

@@ -116,10 +116,8 @@ export async function inspectFilesOnAllNodes(
  * node or none is named, nodes with more of the cluster's addresses come later.
  */
 function passiveNodesFirst(nodes: readonly FilesNode[]): FilesNode[] {
-  // crm_mon of Pacemaker 2.0 writes "ocf::heartbeat:IPaddr2".
   const addressCount = ({ node, resources, nodesRunning }: FilesNode): number =>
-    resources.filter(({ id, agent }) => isAddressAgent(agent.replace("::", ":")) && nodesRunning(id).includes(node))
-      .length;
+    resources.filter(({ id, agent }) => isAddressAgent(agent) && nodesRunning(id).includes(node)).length;
   return [...nodes].sort(
     (left, right) => Number(left.isActive) - Number(right.isActive) || addressCount(left) - addressCount(right),
   );

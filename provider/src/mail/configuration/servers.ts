@@ -27,9 +27,7 @@ export function findServerProviders(
   };
 }
 
-function mayBeServer({ id, agent: reported }: { readonly id: string; readonly agent: string }): boolean {
-  // crm_mon of Pacemaker 2.0 writes "ocf::heartbeat:IPaddr2".
-  const agent = reported.replace("::", ":");
+function mayBeServer({ id, agent }: { readonly id: string; readonly agent: string }): boolean {
   const isPostfix = postfixInstanceOfUnit(agent.replace(/^.*:/, "")) !== undefined;
   return !isPostfix && !isAddressAgent(agent) && !agent.startsWith("stonith:") && !isPackageAgent({ id, agent });
 }

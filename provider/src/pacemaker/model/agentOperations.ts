@@ -22,10 +22,3 @@ export function agentOperations(monitor: Values, stop: Values = {}): AgentOperat
     stop: { ...stop, ...ignored },
   };
 }
-
-/** Returns the operations as releases up to 0.3.0 have declared them: without a probe, and restarted after a failure. */
-export function earlierAgentOperations<Operations extends { readonly monitor?: object }>(operations: Operations) {
-  const restarted = { "on-fail": "restart" };
-  const [monitor] = [operations.monitor].flat();
-  return { ...operations, monitor: { ...(monitor as object), ...restarted }, start: restarted };
-}

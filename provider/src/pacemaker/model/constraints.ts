@@ -62,8 +62,6 @@ export interface TemporaryConstraint {
 export function asTemporaryConstraint({ kind, id, attributes }: Constraint): TemporaryConstraint | undefined {
   if (kind !== "location") return undefined;
   if (/^cli-(ban|prefer)-/.test(id)) return { by: "operator", end: `pcs resource clear ${attributes.rsc}` };
-  // crm_resource used this prefix for bans before Pacemaker 1.1.10. "pcs resource clear" does not remove them.
-  if (id.startsWith("cli-standby-")) return { by: "operator", end: `pcs constraint delete ${id}` };
   // "pcs resource relocate run" removes its own constraints, unless it is interrupted.
   if (id.startsWith("pcs-relocate-")) return { by: "operator", end: "pcs resource relocate clear" };
   if (isHold(id) || id.startsWith(joiningBanPrefix)) return { by: "provider", end: `pcs constraint delete ${id}` };

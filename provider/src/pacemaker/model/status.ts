@@ -112,7 +112,7 @@ export function findCrmMonError(text: string): string | undefined {
 }
 
 /**
- * Parses the output of `crm_mon --output-as=xml` (Pacemaker 2.0 and later).
+ * Parses the output of `crm_mon --output-as=xml`.
  *
  * @throws Error if the text is not crm_mon output.
  */
@@ -202,7 +202,8 @@ export function parseResourceStatuses(status: XmlElement | undefined): Map<strin
     const merged = resources.get(id);
     const instance: ResourceStatus = {
       id,
-      agent: attributes.resource_agent ?? "",
+      // A Pacemaker that was built with --enable-compat-2.0 writes "ocf::heartbeat:IPaddr2".
+      agent: (attributes.resource_agent ?? "").replace(/^ocf::/, "ocf:"),
       role: attributes.role ?? "",
       active: attributes.active === "true",
       orphaned: attributes.orphaned === "true" || attributes.removed === "true",

@@ -12,8 +12,6 @@ import { servingMeta } from "../marks/serving";
 import { isFalse } from "../model/placement";
 import { formatWaitingMark } from "../marks/waiting";
 import { children, type XmlElement } from "../model/xml";
-import { earlierAgentOperations } from "../model/agentOperations";
-import { isPackageAgent } from "../model/healthCheck";
 import { planOperations, operationDifferences, operationsToCreate, type Operations } from "./operations";
 import {
   hasStagedMark,
@@ -177,7 +175,7 @@ function primitiveDifferences(existing: Primitive, declared: DeclaredPrimitive):
     ...(declared.absent ?? [])
       .filter((name) => name in existing.options)
       .map((name) => `its ${name} is ${existing.options[name]}, but the program declares none`),
-    ...(isEarlierAgent(existing, declared) ? [] : operationDifferences(existing, declared.operations)),
+    ...operationDifferences(existing, declared.operations),
     ...attributeDifferences(existing.meta, declared.meta, sameValue).map((line) => `meta: ${line}`),
     ...attributeDifferences(primitiveUtilization(existing), declared.utilization ?? {}, sameText).map(
       (line) => `utilization: ${line}`,
@@ -186,11 +184,6 @@ function primitiveDifferences(existing: Primitive, declared: DeclaredPrimitive):
       ? []
       : [`it is a member of the group ${existing.group}, but the program declares ${declared.group ?? "none"}`]),
   ];
-}
-
-/** Whether this is one of our agents with the operations of an earlier release, which an adoption brings up to date. */
-function isEarlierAgent(existing: Primitive, { operations }: DeclaredPrimitive): boolean {
-  return isPackageAgent(existing) && operationDifferences(existing, earlierAgentOperations(operations)).length === 0;
 }
 
 function attributeDifferences(
