@@ -7,7 +7,7 @@ import { createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
 import { runInNewContext } from "node:vm";
-import { checkOutFile, writeOutFile } from "../../provider/src/cli/outFile";
+import { checkOutFile, writeOutFile } from "../../provider/src/cli/files";
 import { run } from "../../provider/src/cli/run";
 import { quoteArgv } from "../../provider/src/common/quote";
 import { makeKey } from "../ssh/keys";

@@ -14,7 +14,7 @@ import { sshConfigFile } from "../../provider/src/cli/sshConfig/option";
 import { resolveHost } from "../../provider/src/cli/sshConfig/resolve";
 import type { Connection } from "../../provider/src/common/connection";
 import { createPool } from "../../provider/src/ssh/pool";
-import { trustedHostKeys } from "../../provider/src/ssh/knownKeys";
+import { trustedHostKeys } from "../../provider/src/ssh/trust";
 import { makeKey } from "../ssh/keys";
 import { scratch } from "../ssh/scratch";
 import { startSshd, type Sshd } from "../ssh/sshd";

@@ -8,7 +8,7 @@ import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { join } from "node:path";
 import type { Connection } from "../../provider/src/common/connection";
 import { timeoutAdvice } from "../../provider/src/common/timeoutFactor";
-import { createAgentClient } from "../../provider/src/ssh/agent";
+import { createAgentClient } from "../../provider/src/ssh/identity";
 import type { SshTimeouts } from "../../provider/src/ssh/timeouts";
 import { createPool } from "../../provider/src/ssh/pool";
 import { answer, listen, relay, startFake, type Fake, type FakeOptions } from "./fake";

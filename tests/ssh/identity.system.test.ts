@@ -2,7 +2,7 @@ import test from "node:test";
 import assert from "node:assert/strict";
 import { utils } from "ssh2";
 import type { Connection } from "../../provider/src/common/connection";
-import { restoreKeyLineBreaks } from "../../provider/src/ssh/armor";
+import { restoreKeyLineBreaks } from "../../provider/src/ssh/keyFormats";
 import { loadSshCredentials } from "../../provider/src/ssh/identity";
 import { createPool } from "../../provider/src/ssh/pool";
 import { listen } from "./fake";

@@ -4,7 +4,7 @@ import dns from "node:dns";
 import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { socketError } from "../../provider/src/ssh/failures";
-import { openTcpWire } from "../../provider/src/ssh/wire";
+import { openTcpWire } from "../../provider/src/ssh/route";
 import { listen } from "./fake";
 import { listenWithFullQueue } from "./fullQueue";
 import { SHORT } from "./support";

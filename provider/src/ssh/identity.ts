@@ -1,14 +1,19 @@
 /** Reads a connection's credentials, and decides which authentication methods a login tries and in which order. */
-import { utils, type AgentAuthMethod, type AnyAuthMethod, type ParsedKey } from "ssh2";
+import { utils, createAgent, type AgentAuthMethod, type AnyAuthMethod, type ParsedKey, type BaseAgent } from "ssh2";
+import { Socket } from "node:net";
 import { agentSocketOf, type Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
 import { findTextProblem, withoutByteOrderMarks, withUnixLineEnds } from "../common/textEncoding";
-import { createAgentClient } from "./agent";
-import { restoreKeyLineBreaks } from "./armor";
+import {
+  restoreKeyLineBreaks,
+  convertPkcs8Key,
+  isPkcs8,
+  detectUnsupportedKey,
+  findSecurityKeyTypes,
+} from "./keyFormats";
 import type { Endpoint } from "./endpoint";
 import type { PasswordGuard } from "./passwords";
-import { convertPkcs8Key, isPkcs8 } from "./pkcs8";
-import { detectUnsupportedKey } from "./unsupportedKeys";
+import { keyFingerprint } from "./hostKey";
 
 /** The credentials that a login may try. */
 export interface SshCredentials {
@@ -297,4 +302,50 @@ function listAuthAttempts(
     });
   }
   return steps;
+}
+
+/**
+ * Creates a client for the ssh agent at `socket`.
+ *
+ * @param selectedKey if set, the only key to offer. sshd counts every rejected key as a failed login attempt.
+ * @param onNoKey called with a description of the missing key if the agent has none to offer. Without this, the error
+ *   would point the user to the node instead of the agent.
+ * @param onSecurityKeys called with the types of the agent's FIDO security keys, which cannot be offered
+ */
+export function createAgentClient(
+  socket: string,
+  selectedKey: ParsedKey | undefined,
+  onNoKey: (description: string) => void,
+  onSecurityKeys?: (types: string[]) => void,
+): BaseAgent<ParsedKey> {
+  const agent = createAgent(socket) as BaseAgent<ParsedKey>;
+  // ssh2 silently drops the keys that it cannot parse, so keep the agent's raw response to find them.
+  let responseChunks: Buffer[] = [];
+  // The agent may still be waiting for a PIN or a touch long after the login has timed out. Unref its socket, so that
+  // it does not keep the process alive.
+  const getStream = agent.getStream?.bind(agent);
+  if (getStream)
+    agent.getStream = (callback) =>
+      getStream((error, stream) => {
+        if (stream instanceof Socket) stream.unref();
+        responseChunks = [];
+        stream?.prependListener("data", (chunk: Buffer) => responseChunks.push(chunk));
+        callback(error, stream);
+      });
+  const getIdentities = agent.getIdentities.bind(agent);
+  agent.getIdentities = (callback) =>
+    getIdentities((error, keys) => {
+      if (error || !keys) return callback(error);
+      if (!selectedKey) onSecurityKeys?.(findSecurityKeyTypes(Buffer.concat(responseChunks)));
+      const offered = selectedKey ? keys.filter((key) => isSameKey(key as ParsedKey, selectedKey)) : keys;
+      if (offered.length === 0)
+        onNoKey(selectedKey ? `the chosen key (${keyFingerprint(selectedKey.getPublicSSH())})` : "any usable key");
+      callback(undefined, offered);
+    });
+  return agent;
+}
+
+function isSameKey(key: ParsedKey, wanted: ParsedKey): boolean {
+  const parsed = utils.parseKey(key);
+  return !(parsed instanceof Error) && parsed.getPublicSSH().equals(wanted.getPublicSSH());
 }

@@ -4,7 +4,7 @@ import { DEFAULT_SSH_TIMEOUTS, type SshTimeouts } from "./timeouts";
 import { loginOverSsh, type Wire } from "./client";
 import type { Endpoint } from "./endpoint";
 import { hostKeyAlgorithms, keyFingerprint, formatPublicKeyLine, keyTypeOfBlob } from "./hostKey";
-import { openTcpWire } from "./wire";
+import { openTcpWire } from "./route";
 
 /** The key that a host presented. It has not been verified. */
 export interface PresentedKey {

@@ -18,13 +18,15 @@ import {
   wasStoppedByTimeout,
   fallbackSudoMode,
   LOGIN_USER_COMMAND,
+  describeRefusedLogin,
+  isLoginBanner,
+  REFUSED_LOGIN_EXIT_CODE,
   type LoginUser,
   type SudoMode,
 } from "./command";
 import { logSshDebug } from "./debug";
 import type { Exec, ExecOptions, ExecResult } from "./exec";
 import { NotSentError, type PooledLink } from "./link";
-import { describeRefusedLogin, isLoginBanner, REFUSED_LOGIN_EXIT_CODE } from "./loginBanner";
 import { openReadSession, type ReadSession } from "./session";
 import { printable } from "../common/toolOutput";
 

@@ -23,12 +23,12 @@ import { groupedMembers, hotStandbyAddresses } from "../../pacemaker/model/hotSt
 import { isDisabled } from "../../pacemaker/marks/staged";
 import { shortAgentName, findSystemdUnitName } from "../../pacemaker/model/unit";
 import { dryRun } from "../../engine/preview/dryRun";
-import { trustedHostKeys } from "../../ssh/knownKeys";
+import { trustedHostKeys } from "../../ssh/trust";
 import { quoteArgv } from "../../common/quote";
 import { adoptPostfixServer } from "./postfix/command";
 import { defineCommand, type Output, type Cli } from "../command";
 import { connectionOptions, findConnectionWithOrigin } from "../connection";
-import { checkOutFile, writeOutFile } from "../outFile";
+import { checkOutFile, writeOutFile } from "../files";
 import { UsageError } from "../usage";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { resourceTypes, service } from "../../registry";

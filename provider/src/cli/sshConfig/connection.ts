@@ -5,9 +5,11 @@ import { connectionSchema } from "../../ssh/connectionSchema";
 import { endpointOf } from "../../ssh/endpoint";
 import { UsageError } from "../usage";
 import { chooseLogin, findLoginCandidates, describeUnsupportedFiles, type LoginCandidate } from "./identity";
-import { buildKnownHosts } from "./knownHosts";
 import type { ResolvedHost } from "./resolve";
 import type { Cli } from "../command";
+import { formatPublicKeyLine } from "../../ssh/hostKey";
+import { knownHostMatches, knownHostsName, parseKnownHosts } from "../../ssh/knownHosts";
+import { readKnownHosts, defaultKnownHostsFiles } from "../../ssh/trust";
 
 export interface ResolvedConnection {
   readonly connection: Connection;
@@ -128,4 +130,39 @@ function validateConnection(hosts: readonly ResolvedHost[], connection: Connecti
       })
       .join("\n"),
   );
+}
+
+/**
+ * Builds a known_hosts text that lists the known keys of each host under its resolved address.
+ *
+ * @param override the text of `--known-hosts`, which replaces the configured files
+ * @returns undefined if the connection would find the same keys in the default files. Its errors can then name the file
+ *   and the line.
+ */
+function buildKnownHosts(hosts: readonly ResolvedHost[], override?: string): string | undefined {
+  const hasAlias = hosts.some(({ hostKeyAlias }) => hostKeyAlias !== undefined);
+  if (!hasAlias && (override !== undefined || hosts.every(usesDefaultFiles))) return override;
+  return hosts
+    .flatMap((host) => {
+      const name = knownHostsName(host.host, host.port);
+      return parseKnownHosts(override ?? readKnownHostsFiles(host))
+        .filter((entry) => knownHostMatches(entry.hosts, host.hostKeyAlias ?? name))
+        .map(({ marker, key }) => `${marker === "none" ? "" : `@${marker} `}${name} ${formatPublicKeyLine(key)}\n`);
+    })
+    .join("");
+}
+
+const usesDefaultFiles = ({ knownHostsFiles }: ResolvedHost): boolean =>
+  knownHostsFiles.join("\n") === defaultKnownHostsFiles().join("\n");
+
+function readKnownHostsFiles({ alias, knownHostsFiles }: ResolvedHost): string {
+  return knownHostsFiles
+    .map((file) => {
+      const result = readKnownHosts(file);
+      if ("text" in result) return result.text;
+      throw new UsageError(
+        `--ssh-config: the host keys of ${alias} are in ${file}, which cannot be read (${result.cause})`,
+      );
+    })
+    .join("\n");
 }

@@ -8,11 +8,10 @@ import { AllFailedError, firstSuccessful } from "../../ssh/hedge";
 import { DEFAULT_SSH_TIMEOUTS } from "../../ssh/timeouts";
 import { keyFingerprint } from "../../ssh/hostKey";
 import { parseLoginKey } from "../../ssh/identity";
-import { detectUnsupportedKey, publicKeyOfKeyFile } from "../../ssh/unsupportedKeys";
+import { detectUnsupportedKey, publicKeyOfKeyFile } from "../../ssh/keyFormats";
 import { readText } from "../files";
 import { UsageError } from "../usage";
-import { runOpenSsh } from "./openSsh";
-import type { ResolvedHost } from "./resolve";
+import { runOpenSsh, type ResolvedHost } from "./resolve";
 import type { Cli } from "../command";
 
 /** A key to try for the login. Without `privateKey`, all keys of the ssh agent are offered. */

@@ -1,9 +1,9 @@
 /** Resolves a host name with `ssh -G`, which prints the settings that ssh would use and does not connect. */
 import { existsSync, readFileSync } from "node:fs";
 import { userInfo } from "node:os";
+import { execFile } from "node:child_process";
 import { maxJumpHosts } from "../../common/jumpHostLimit";
 import { UsageError } from "../usage";
-import { runOpenSsh } from "./openSsh";
 import { groupEntries } from "../../common/groups";
 
 /** The ssh settings for one host name, as `ssh -G` reports them. */
@@ -190,4 +190,40 @@ function resolveAgentSocket(identityAgent = "SSH_AUTH_SOCK"): string | undefined
   if (identityAgent === "none") return undefined;
   const isVariable = /^(SSH_AUTH_SOCK$|\$)/.test(identityAgent);
   return isVariable ? process.env[identityAgent.replace(/^\$/, "")] || undefined : identityAgent;
+}
+
+// Runs the programs of the OpenSSH client.
+
+const timeoutSeconds = 30;
+
+export interface OpenSshResult {
+  readonly stdout: string;
+  /** Why the program failed, if it did. */
+  readonly problem?: string;
+}
+
+/**
+ * Runs an OpenSSH program locally. A failure or a timeout is returned as `problem`.
+ *
+ * @throws UsageError if the program is not installed
+ */
+export function runOpenSsh(
+  program: "ssh" | "ssh-add",
+  args: readonly string[],
+  env: Readonly<Record<string, string>> = {},
+): Promise<OpenSshResult> {
+  const options = { env: { ...process.env, ...env }, timeout: timeoutSeconds * 1000 };
+  return new Promise((resolve, reject) =>
+    execFile(program, args, options, (error, stdout, stderr) => {
+      if (!error) return resolve({ stdout });
+      if (error.code === "ENOENT")
+        return reject(
+          new UsageError(`--ssh-config needs the OpenSSH client, but there is no "${program}" on the PATH`),
+        );
+      const problem = error.killed
+        ? `it did not finish within ${timeoutSeconds} s`
+        : stderr.replaceAll("\r", "").trim() || error.message;
+      resolve({ stdout, problem });
+    }),
+  );
 }

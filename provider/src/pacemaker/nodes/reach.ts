@@ -5,7 +5,7 @@ import { poll, pollNeverEnds } from "../../common/poll";
 import type { Reporter } from "../../common/reporter";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import type { Host } from "../../ssh/exec";
-import { trustedHostKeys } from "../../ssh/knownKeys";
+import { trustedHostKeys } from "../../ssh/trust";
 import type { Transport } from "../../ssh/pool";
 
 export type HostKey = string | string[];
