@@ -416,7 +416,7 @@ async function upgradeFormedCluster(t: TestContext, recording: Recording) {
   });
 }
 
-/** For a relay without quorum on a Cluster, whose state has a password of main.cf in plain text. */
+/** For a relay without quorum on a Cluster. Format 10 has a password of main.cf in plain text. */
 async function upgradeRelay(t: TestContext, recording: Recording) {
   const { suite, nodes } = recording.cluster;
   const lab = await freshMachines(t, suite, "installed", Object.keys(nodes).length);
@@ -424,7 +424,7 @@ async function upgradeRelay(t: TestContext, recording: Recording) {
   await restoreFormedCluster(lab, recording, credentials);
   assert.equal(await whereAre(lab, ["smtp_ip"]), "node-01");
   const project = await importStack(t, lab, recording, { credentials, ownProcesses: true });
-  assert.match(await project.exportText(false), /recorded-password/);
+  if (recording.name === "format-10") assert.match(await project.exportText(false), /recorded-password/);
 
   await t.test("one up encrypts the password and closes the ports, and nothing restarts", async () => {
     const before = await activity(lab, recording);
@@ -446,7 +446,7 @@ export const standardFormats = ["format-2", "format-10"];
 
 export function upgradeFrom(t: TestContext, recording: Recording) {
   const { program, configurationBefore } = recording;
-  if (program.includes("waitForQuorum:")) return upgradeRelay(t, recording);
+  if (/waitForQuorum:|MailRelay/.test(program)) return upgradeRelay(t, recording);
   if (configurationBefore === undefined) return upgradeFormedCluster(t, recording);
   if (recording.configuration.includes("pulumi-outdated-")) return upgradeMarks(t, recording);
   if (program.includes("waitForFencing:")) return upgradeInputMarks(t, recording);

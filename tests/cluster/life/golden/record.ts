@@ -7,8 +7,9 @@
  *     npm run lab -- down --name record
  *
  * Machines without a cluster, as above, get the program with a Cluster (format 3), or with the variant `relay` the
- * README's program of 0.7.0 with a table and a password (format 10). A lab that is a cluster of three nodes
- * gets the program with every other resource type (format 2), and is reset before and afterwards. With the variant
+ * README's program of 0.7.0 with a table and a password (format 10), or with `mailRelay` the same as a MailRelay
+ * (format 11). A lab that is a cluster of three nodes gets
+ * the program with every other resource type (format 2), and is reset before and afterwards. With the variant
  * `requires`, it gets a hot standby with required services instead (format 4), and with `acceptsMail` a cold standby
  * with a service on every node (format 5). With `agents`, it gets a health check, a grace period and the automatic drain
  * (format 6), and with `readme` the cold program with a `postfix` input (format 7). With `marks`, that program also
@@ -171,6 +172,25 @@ new pacemaker.LocationConstraint("smtp-location", {
 exports.credentials = cluster.credentials;
 `;
 
+const mailRelay = `
+const relay = new pacemaker.MailRelay("mail", {
+  connection: { hosts: connection.hosts, privateKey: connection.privateKey },
+  nodes: connection.hosts, address: ip + "/" + cidrNetmask, hostname: "mail.example.org", relayFrom: ["192.0.2.1"],
+  smarthost: { host: "192.0.2.1" },
+  postfix: {
+    main: {
+      smtp_sasl_password_maps: "static:relay:recorded-password",
+      virtual_alias_maps: "$default_database_type:/etc/postfix/virtual",
+    },
+    maps: { virtual: { content: "info@example.org root@localhost" } },
+  },
+});
+new pacemaker.LocationConstraint("smtp-location", {
+  connection: relay.cluster.connection, resource: relay.stack.floatingIp, node: "node-01", score: 1000,
+});
+exports.credentials = relay.cluster.credentials;
+`;
+
 const variants: Readonly<Record<string, string>> = {
   requires: withRequires,
   acceptsMail: withAcceptsMail,
@@ -179,6 +199,7 @@ const variants: Readonly<Record<string, string>> = {
   marks: withMarks,
   takeover: withTakeover,
   relay,
+  mailRelay,
 };
 
 /** Files that are newer than this one were written while the program ran. */
@@ -258,7 +279,7 @@ function modulesOf(t: TestContext, checkout: string): string {
 const [labName, name, givenCheckout = REPO, variant] = process.argv.slice(2);
 if (!labName || !name || !/^[\w-]+$/.test(name) || (variant !== undefined && !Object.hasOwn(variants, variant))) {
   console.error(
-    "Usage: record.ts LAB NAME [CHECKOUT [requires|acceptsMail|agents|readme|marks|takeover|relay]], with a NAME such as format-3",
+    "Usage: record.ts LAB NAME [CHECKOUT [requires|acceptsMail|agents|readme|marks|takeover|relay|mailRelay]], with a NAME such as format-3",
   );
   process.exit(2);
 }
