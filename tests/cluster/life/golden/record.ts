@@ -176,7 +176,7 @@ const mailRelay = `
 const relay = new pacemaker.MailRelay("mail", {
   connection: { hosts: connection.hosts, privateKey: connection.privateKey },
   nodes: connection.hosts, address: ip + "/" + cidrNetmask, hostname: "mail.example.org", relayFrom: ["192.0.2.1"],
-  smarthost: { host: "192.0.2.1" },
+  smarthost: { host: "192.0.2.1" }, trustOnFirstUse: true,
   postfix: {
     main: {
       smtp_sasl_password_maps: "static:relay:recorded-password",
