@@ -7,6 +7,7 @@ import { parseClusterResources } from "../../provider/src/cli/stackState";
 import { withEncryptedSecrets } from "../../provider/src/engine/handlers/encryptedSecrets";
 import { currentFormat } from "../../provider/src/engine/lifecycle/stateFormat";
 import { resourceTypes } from "../../provider/src/registry";
+import { resourcesOf } from "../cluster/life/golden";
 import { handlersOf, sessionFor } from "../support/deployment";
 import { captureStderr } from "./captureStderr";
 
@@ -36,6 +37,11 @@ test("a state without a format gets it only from an update that has another reas
   assert.deepEqual((await handlers.read("ip", outs)).props, outs);
   for (const change of [{ maxDisruption: "none" }, { meta: { priority: 1 } }])
     assert.equal((await handlers.update("ip", outs, { ...inputs, ...change })).outs.__format, currentFormat);
+});
+
+test("the current format has a recorded state, in which each resource has the number", () => {
+  const formats = resourcesOf({ name: `format-${currentFormat}` }).map(({ outputs }) => outputs.__format);
+  assert.deepEqual([...new Set(formats)], [currentFormat]);
 });
 
 test("the handlers and the commands refuse a later format, and change nothing", async () => {

@@ -29,6 +29,7 @@ export const recordings: readonly string[] = [
   "format-8",
   "format-9",
   "format-10",
+  "format-11",
 ];
 
 /** A member whose group the recorded program does not declare. It keeps the mark `pulumi-staged` in the CIB. */
