@@ -3,10 +3,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { explainResources, type Answers } from "../../../provider/src/cli/explain/answer";
 import { formatExplanation } from "../../../provider/src/cli/explain/text";
-import { formatHelpers } from "../../../provider/src/cli/format/helpers";
+import { formatHelpers } from "../../../provider/src/cli/format/findings";
 import { buildStatusReport } from "../../../provider/src/cli/status/status";
 import { formatStatusReport } from "../../../provider/src/cli/status/text";
-import { commandRemedy, type Diagnostic } from "../../../provider/src/inspect/diagnosis/diagnostic";
+import type { MailDiagnostic } from "../../../provider/src/mail/diagnosis/diagnostic";
+import { commandRemedy } from "../../../provider/src/common/finding";
 import type { Intake } from "../../../provider/src/mail/intake/model/intake";
 import type { QueueStatus } from "../../../provider/src/mail/queues/model/queues";
 import { ip, runOn } from "./fakeHosts";
@@ -23,8 +24,8 @@ const withoutThird = (seen: string): string => seen.replace(/(name="node-03" id=
 function reportsOf({
   intake = { outcome: "answered", port: 25 } as Intake,
   queues = allEmpty as Record<string, Partial<QueueStatus>>,
-  findings = [] as Diagnostic[],
-  remarks = [] as Diagnostic[],
+  findings = [] as MailDiagnostic[],
+  remarks = [] as MailDiagnostic[],
   inspection = nightOn("bookworm"),
 }) {
   const target = { service: "mail_service", addressId: "mail_ip", address: ip, node: "node-02", from: "node-02" };
@@ -32,8 +33,8 @@ function reportsOf({
   const found = new Map(Object.entries(queues).map(([node, queue]) => [node, { ...empty, ...queue }]));
   const delivery = { queues: new Map([["mail_service", { instance: "-", found, unknown: [] }]]), findings };
   const all = [...findings, ...remarks];
-  const explanation = explainResources(inspection, [], smtp, [], all, [], delivery);
-  const report = buildStatusReport(inspection, { smtp }, [], all, delivery);
+  const explanation = explainResources(inspection, [], { smtp, nodeRemarks: all, delivery });
+  const report = buildStatusReport(inspection, { smtp, nodeRemarks: all, delivery });
   const { mail, remarks: remarksInJson } = JSON.parse(JSON.stringify(explanation)) as Answers;
   assert.deepEqual((JSON.parse(JSON.stringify(report)) as Answers).mail, mail);
   return { explain: formatExplanation(explanation, false), status: formatStatusReport(report), mail, remarksInJson };
@@ -48,7 +49,7 @@ function beginning(given: Parameters<typeof reportsOf>[0]): string[] {
   return firstParagraph(explain);
 }
 
-const finding = (code: Diagnostic["code"], node: string): Diagnostic => ({
+const finding = (code: MailDiagnostic["code"], node: string): MailDiagnostic => ({
   code,
   subject: "mail_service",
   nodes: [node],

@@ -14,13 +14,10 @@ import { configurationOf, parseSettingSet } from "../../pacemaker/model/settings
 import type { ClusterStatus } from "../../pacemaker/model/status";
 import type { Unit } from "../../pacemaker/model/unit";
 import { child, children } from "../../pacemaker/model/xml";
-import type { PostfixSettings } from "../../mail/model/listening";
 import type { OutputSource } from "../../common/toolOutput";
-import type { PerNodeValues, PostfixSetup } from "../../mail/comparison/model/sync";
-import type { StackPolicy } from "../../mail/configuration/policy";
-import type { Listener } from "../../mail/lint/listeners";
-import type { ServerUse } from "../../mail/lint/uses";
 import type { DeviceTrial } from "../fencing/trial";
+import { fixCommand, type Finding } from "../../common/finding";
+import { groupEntries } from "../../common/groups";
 
 /** The input of the lint rules: a snapshot of the cluster, and the data collected from its nodes. */
 export interface LintEvidence {
@@ -39,14 +36,8 @@ export interface LintEvidence {
   readonly view?: JointView;
   /** What the agents of the enabled fencing devices have answered. Only the command `lint` asks them. */
   readonly deviceTrials?: readonly DeviceTrial[];
-  /** For whom each Postfix relays although it must not. Only the command `lint` asks that. */
-  readonly relaying?: readonly StackPolicy[];
   /** The longest outage that has been promised to the users of the services, in milliseconds. */
   readonly longestOutage?: number | undefined;
-  /** The values that the stack declares with `perNode`, by the configuration directory of the Postfix instance. */
-  readonly perNode?: ReadonlyMap<string, PerNodeValues>;
-  /** The ids of the services for which the stack declares `verifySync: false`. */
-  readonly acceptingServices?: readonly string[];
   /** The secrets to mask in what the nodes have answered. */
   readonly secrets?: OutputSource["secrets"];
 }
@@ -81,35 +72,18 @@ export interface NodeSnapshot {
   readonly versions: ReadonlyMap<string, string | undefined>;
   /** The daemons and units of the cluster that needrestart may restart. Undefined if there are none. */
   readonly restartableUnits?: readonly string[];
-  /** The Postfix configuration on the node, by instance name. */
-  readonly postfix: ReadonlyMap<string, PostfixSnapshot>;
 }
 
-/** The configuration of one Postfix instance on one node. */
-export interface PostfixSnapshot {
-  readonly folder: string;
-  readonly settings: PostfixSettings;
-  readonly setup: PostfixSetup;
-  /** The sockets of the node's services, to which Postfix may connect. */
-  readonly listeners?: readonly Listener[];
-  readonly uses?: readonly ServerUse[];
-}
+/**
+ * A finding without its code, which is the name of the rule. Its subject is a CIB id, the name of a node or systemd
+ * unit, or "cluster". Its nodes are those on which to run the command. Without them, any cluster node will do.
+ */
+export type LintProblem = Omit<Finding, "code">;
 
-/** A problem that a lint rule reports. The property names are part of the JSON output of `lint`. */
-export interface LintProblem {
-  /** The subject of the problem: a CIB id, the name of a node or systemd unit, or "cluster". */
-  readonly object: string;
-  /** Explains the problem and its consequences. */
-  readonly why: string;
-  /** A command that fixes the problem, ready to run. */
-  readonly command?: string;
-  /** The nodes on which to run the command. If omitted, it can be run on any cluster node. */
-  readonly on?: readonly string[];
-  /** Another way to fix the problem, such as an input to declare. */
-  readonly otherwise?: string;
-}
+export type LintRule = (evidence: LintEvidence) => LintProblem | readonly LintProblem[];
 
-export type LintRule = (evidence: LintEvidence) => readonly LintProblem[];
+/** Rules by their names, in the order of the output. */
+export type LintRules = Readonly<Record<string, LintRule>>;
 
 /**
  * Creates the input of the lint rules from a CIB and the cluster status.
@@ -145,6 +119,20 @@ export function servicePrimitives({ cib }: LintEvidence): Primitive[] {
 }
 
 /**
+ * Groups the nodes by value: returns each value that `valuesOf` yields for any node, with the sorted names of those
+ * nodes.
+ */
+export function groupNodesByValue<Snapshot>(
+  { nodes }: { readonly nodes: ReadonlyMap<string, Snapshot> },
+  valuesOf: (snapshot: Snapshot) => readonly string[],
+): [value: string, nodes: string[]][] {
+  const entries = [...nodes].flatMap(([node, snapshot]) =>
+    [...new Set(valuesOf(snapshot))].map((value) => [value, node] as const),
+  );
+  return [...groupEntries(entries)].map(([value, names]) => [value, names.sort()]);
+}
+
+/**
  * Returns the timeout of operations that do not set one: that of `op_defaults`, or Pacemaker's default of 20s. Returns
  * undefined if a rule or several sets make the value uncertain.
  */
@@ -170,28 +158,13 @@ export function updateOperationCommand(
   { id, template }: Pick<Primitive, "id" | "template">,
   operation: ConfiguredOperation | undefined,
   pcsArguments: string,
-): { command?: string } {
+): Pick<LintProblem, "remedy"> {
   const keptAttributes = Object.entries(operation?.attributes ?? {})
     .filter(([name]) => name !== "timeout")
     .map(([name, value]) => ` ${name}=${value}`);
   return operation?.nested || template !== undefined
     ? {}
-    : { command: `pcs resource update ${id} ${pcsArguments}${keptAttributes.join("")}` };
-}
-
-/**
- * Wraps a function so that its result is computed only once for each `LintEvidence` object. Rules call such functions
- * for every constraint.
- */
-export function memoizePerEvidence<Value>(
-  compute: (evidence: LintEvidence) => Value,
-): (evidence: LintEvidence) => Value {
-  const cache = new WeakMap<LintEvidence, { readonly value: Value }>();
-  return (evidence) => {
-    const entry = cache.get(evidence) ?? { value: compute(evidence) };
-    cache.set(evidence, entry);
-    return entry.value;
-  };
+    : { remedy: fixCommand(`pcs resource update ${id} ${pcsArguments}${keptAttributes.join("")}`) };
 }
 
 /** The rule that reports an address which another machine has. Ignoring it also allows the create of such an address. */

@@ -3,62 +3,49 @@
  * docs/reference/cli.md has a section for each rule.
  */
 import { isUndecided } from "../diagnosis/safeAdvice";
-import { afterPostfixRules } from "../../mail/lint/afterPostfix";
-import { clusterRules } from "./rules/cluster";
+import { clusterRules, disagreementRule } from "./rules/cluster";
 import { constraintRules } from "./rules/constraints";
-import { disagreementRules } from "./rules/disagreements";
 import { earlyTakeoverRules } from "./rules/earlyTakeover";
-import type { LintEvidence, LintProblem, LintRule } from "./evidence";
-import { needrestartRules } from "./rules/needrestart";
-import { nodeRules } from "./rules/nodes";
-import { openRelayRules } from "../../mail/lint/openRelay";
+import type { LintEvidence, LintRules } from "./evidence";
+import { needrestartRules, unitStarterRules, unlimitedStopRules } from "./rules/units";
+import { findVersionDifferences, nodeRules } from "./rules/nodes";
 import { resourceRules } from "./rules/resources";
-import { spoolRules } from "../../mail/lint/spool";
-import { unitStarterRules } from "./rules/unitStarters";
-import { unlimitedStopRules } from "./rules/unlimitedStop";
-import { watchdogFallbackRules } from "./rules/watchdogFallback";
-import { fencingDeviceRules } from "./rules/fencingDevices";
-import { gateRules } from "./rules/gate";
+import { watchdogFallbackRules, fencingDeviceRules } from "./rules/fencing";
+import { gateRules } from "./rules/withoutQuorum";
+import type { ServiceLint } from "./service";
+import type { Finding } from "../../common/finding";
 
-type Rules = Readonly<Record<string, LintRule>>;
-
-const findingRules: Rules = {
-  ...disagreementRules,
+const findingRules = (service: ServiceLint): LintRules => ({
   ...clusterRules,
   ...fencingDeviceRules,
   ...resourceRules,
   ...constraintRules,
   ...nodeRules,
+  ...service.addressRules,
+  "nodes-differ": (evidence) => [...findVersionDifferences(evidence), ...service.findDifferences(evidence)],
   ...unitStarterRules,
   ...needrestartRules,
-  ...afterPostfixRules,
-  ...openRelayRules,
-  ...spoolRules,
+  ...service.otherRules,
   ...earlyTakeoverRules,
   ...gateRules,
   ...watchdogFallbackRules,
-};
+});
 
 /**
  * Rules that recommend an optional feature or setting. They do not affect the exit code, so adding one does not make a
  * cluster fail lint.
  */
-const recommendationRules: Rules = unlimitedStopRules;
+const recommendationRules: LintRules = unlimitedStopRules;
 
-export const lintRules: Rules = { ...findingRules, ...recommendationRules };
-
-/** A problem that a lint rule found, together with the name of the rule. */
-export interface Finding extends LintProblem {
-  readonly name: string;
-}
+export const lintRules = (service: ServiceLint): LintRules => ({ ...findingRules(service), ...recommendationRules });
 
 /**
  * Runs the lint rules that affect the exit code.
  *
  * @param ignored the names of the rules to skip
  */
-export function runLintRules(evidence: LintEvidence, ignored: readonly string[] = []): Finding[] {
-  return applyRules(findingRules, evidence, ignored);
+export function runLintRules(service: ServiceLint, evidence: LintEvidence, ignored: readonly string[] = []): Finding[] {
+  return applyRules(findingRules(service), evidence, ignored);
 }
 
 /**
@@ -70,16 +57,16 @@ export function runRecommendationRules(evidence: LintEvidence, ignored: readonly
   return applyRules(recommendationRules, evidence, ignored);
 }
 
-function applyRules(selectedRules: Rules, evidence: LintEvidence, ignored: readonly string[]): Finding[] {
+function applyRules(selectedRules: LintRules, evidence: LintEvidence, ignored: readonly string[]): Finding[] {
   const findings = Object.entries(selectedRules).flatMap(([name, rule]) =>
-    ignored.includes(name) ? [] : rule(evidence).map((problem) => ({ name, ...problem })),
+    ignored.includes(name) ? [] : [rule(evidence)].flat().map((problem) => ({ code: name, ...problem })),
   );
   return isUndecided(evidence) ? findings.map(withoutFix) : findings;
 }
 
 /** Removes a finding's fix, which may stop or delete something although only one partition has reported the finding. */
 function withoutFix(finding: Finding): Finding {
-  const { name, object, why } = finding;
-  if (name in disagreementRules) return finding;
-  return { name, object, why, otherwise: "Run lint again for the fix when the hosts agree." };
+  const { code, subject, text } = finding;
+  if (code === disagreementRule) return finding;
+  return { code, subject, text, advice: "Run lint again for the fix when the hosts agree." };
 }

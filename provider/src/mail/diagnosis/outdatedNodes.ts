@@ -7,7 +7,8 @@ import { readOutdatedMarks, resourceIdOf, type FileSet } from "../../pacemaker/m
 import type { Cib } from "../../pacemaker/model/cib";
 import { findReaders } from "../model/fileReaders";
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
-import { inlineRemedy, type Diagnostic, type Remedy } from "../../inspect/diagnosis/diagnostic";
+import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
+import { inlineRemedy, type Remedy } from "../../common/finding";
 import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import { maintainedTableHint } from "../../pacemaker/model/files";
 

@@ -5,8 +5,9 @@ import { isTrue, primitivesIn } from "../../../pacemaker/model/placement";
 import { infinityScore, formatScore, parseScore } from "../../../pacemaker/model/score";
 import { child, children } from "../../../pacemaker/model/xml";
 import { joinWithAnd, outermostResourceOf, type Evidence, type NodeCause } from "./evidence";
-import { inlineRemedy, subjectIs, type Diagnostic } from "../diagnostic";
-import { clearHistoryRemedy } from "./clearHistory";
+import type { Diagnostic } from "../diagnostic";
+import { subjectIs, inlineRemedy } from "../../../common/finding";
+import { clearHistoryRemedy } from "./failedStop";
 
 /** Returns the nodes whose `#health` attributes add up to a negative score under the `node-health-strategy`. */
 export function nodeHealthCauses(evidence: Evidence, id: string): NodeCause[] {

@@ -103,8 +103,8 @@ class Children:
             del self.notes[name]
 
 
-class Errand:
-    """Work that is repeated in the background. At most one child runs at a time."""
+class BackgroundJob:
+    """Runs work repeatedly in a child process, and keeps its last result. At most one child runs at a time."""
 
     def __init__(self, children: Children, seconds: float, on_end: Callable[[], object] = object) -> None:
         self.children = children

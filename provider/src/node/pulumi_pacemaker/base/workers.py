@@ -5,18 +5,20 @@ Postfix ends the earlier ones at its own time limits, so new clients do not keep
 kernel, and nothing from what a client has sent.
 """
 
+import contextlib
 import os
 import re
 import subprocess
 from typing import List, NamedTuple, Tuple, Union
 
-from pulumi_pacemaker.base.owners import Process, output_of, owners_in
-from pulumi_pacemaker.base.threads import is_stuck
+from pulumi_pacemaker.base.files import read_text
+from pulumi_pacemaker.base.owners import WILDCARDS, Process, owners_in
+from pulumi_pacemaker.base.tools import output_of
 
 # The path of a socket, or the addresses of a host and a port.
 Place = Union[str, Tuple[List[str], int]]
-
-WILDCARDS = ("*", "0.0.0.0", "::")
+# The kernel's functions in which a frozen control group holds a thread.
+FREEZER = re.compile(r"freezer_trap|refrigerator|get_signal")
 
 
 class Connection(NamedTuple):
@@ -29,7 +31,7 @@ class Connection(NamedTuple):
     has_unread_data: bool
 
 
-class Sight(NamedTuple):
+class ServerState(NamedTuple):
     connections: List[Connection]
     # Whether further connections wait to be accepted.
     has_backlog: bool
@@ -53,7 +55,7 @@ class Line(NamedTuple):
 def sessions_at(place: Place, greets: bool) -> List[Connection]:
     """The sessions for which the server may be at work. `greets` says that it speaks first in its protocol."""
     try:
-        connections, has_backlog = look_at_path(place) if isinstance(place, str) else look_at_port(*place)
+        connections, has_backlog = state_of_path(place) if isinstance(place, str) else state_of_port(*place)
     except (OSError, subprocess.SubprocessError):
         return []
     # A server may accept each connection at once, and read it only when it has a worker for it.
@@ -61,13 +63,14 @@ def sessions_at(place: Place, greets: bool) -> List[Connection]:
     return [
         one
         for one in connections
-        # The first request of a session may be the slow one, but a server that takes up every request lacks no worker.
+        # A session without an answer counts only while others wait. Its first request may be the slow one, but a server
+        # that reads every request is not short of workers.
         if one.is_answered or has_backlog or (has_queue and not one.has_unread_data)
         if not (one.servers and all(map(is_stuck, one.servers)))
     ]
 
 
-def look_at_port(hosts: List[str], port: int) -> Sight:
+def state_of_port(hosts: List[str], port: int) -> ServerState:
     lines = tcp_sockets(port)
     clients = {one.local: one for one in lines if one.peer[0] in hosts and one.peer[1] == str(port)}
     served = [one for one in lines if one.local[1] == str(port)]
@@ -89,7 +92,7 @@ def look_at_port(hosts: List[str], port: int) -> Sight:
         connections += [Connection([], owners_in(one.text), one.has("data_segs_in"), False) for one in outward]
     is_here = any(one.local[0] in hosts for one in served if one.state != "LISTEN")
     listening = [one for one in served if one.state == "LISTEN" and one.local[0] in (*hosts, *WILDCARDS)]
-    return Sight(connections, is_here and any(one.waiting for one in listening))
+    return ServerState(connections, is_here and any(one.waiting for one in listening))
 
 
 def tcp_sockets(port: int) -> List[Line]:
@@ -103,7 +106,7 @@ def tcp_sockets(port: int) -> List[Line]:
     return [Line(one[1], int(one[2]), split(one[3]), split(one[4]), one[0]) for one in found]
 
 
-def look_at_path(path: str) -> Sight:
+def state_of_path(path: str) -> ServerState:
     """ss prints the path as the server has given it, which may be relative or in a chroot. So the inode decides."""
     name, inode = os.path.basename(os.path.realpath(path)), os.stat(path).st_ino % 2**32
     pattern = r"(?m)^u_str +(\S+) +(\d+) +\d+ +(.*?) (\d+) +(\S+) (\d+).*"
@@ -117,4 +120,23 @@ def look_at_path(path: str) -> Sight:
         for one in served
         if one.local[1] in by_inode and one.peer[1] in by_inode
     ]
-    return Sight(connections, any(one.state == "LISTEN" and one.waiting for one in served))
+    return ServerState(connections, any(one.state == "LISTEN" and one.waiting for one in served))
+
+
+def is_stuck(process: Process) -> bool:
+    """Whether a signal has stopped the process, or each thread is frozen or waits for a lock without a time limit.
+
+    Only root sees what another user's threads wait for.
+    """
+    folder, threads = f"/proc/{process.pid}/task", []
+    with contextlib.suppress(OSError):
+        threads = os.listdir(folder)
+    return process.is_stopped or all(is_thread_stuck(f"{folder}/{one}") for one in threads)
+
+
+def is_thread_stuck(folder: str) -> bool:
+    place = read_text(f"{folder}/wchan")
+    if "futex" in place:
+        # The file has the number of the system call and its arguments. The fourth one of futex(2) is the time limit.
+        return read_text(f"{folder}/syscall").split()[4:5] == ["0x0"]
+    return FREEZER.search(place) is not None

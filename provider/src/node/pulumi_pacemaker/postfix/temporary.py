@@ -1,6 +1,6 @@
 """Adds settings to the end of main.cf for a time, where they override the others, and takes them out again.
 
-Each follows a comment that repeats it, so a line that somebody has changed stays. pacemaker/marks/temporarySettings.ts has the
+Each follows a comment that repeats it, so a line that somebody has changed stays. marks/temporarySettings.ts has the
 same pattern.
 """
 
@@ -15,9 +15,9 @@ import time
 from typing import Dict
 
 from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.files import read_text
 from pulumi_pacemaker.base.locks import lock
 from pulumi_pacemaker.base.log import log
-from pulumi_pacemaker.base.owners import read_text
 from pulumi_pacemaker.postfix.instance import setting
 from pulumi_pacemaker.postfix.master import master_of
 

@@ -12,8 +12,8 @@ import sys
 import time
 from typing import Dict, Iterator, List, Optional, Set
 
-from pulumi_pacemaker.base.library import shell_library
 from pulumi_pacemaker.base.limits import scaled
+from pulumi_pacemaker.base.tools import shell_library
 from pulumi_pacemaker.postfix.maillog import SYSLOG_FILES, facility_of, journal_matches
 from pulumi_pacemaker.trace.entries import Entry
 from pulumi_pacemaker.trace.legs import Leg, has_ended, message_id_of, values
@@ -54,7 +54,7 @@ def with_hashed_folders(folder: str, depth: int = 3) -> Iterator[str]:
 
 
 def find_queues(directory: str, ids: Set[str]) -> Dict[str, str]:
-    """The queue of each message that has a file. It looks twice, because Postfix may be moving the file."""
+    """The queue of each message that has a file. It searches twice, because Postfix may be moving the file."""
     found: Dict[str, str] = {}
     for queue in QUEUES * 2:
         missing = ids - set(found)
