@@ -3,9 +3,13 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { labDown, labReset, type Lab } from "../../../lab";
 import type { FilesNode } from "../../../provider/src/engine/files/inspect";
+import {
+  editMainCf,
+  editMasterCf,
+  type MainChanges,
+  type MasterChanges,
+} from "../../../provider/src/mail/configuration/model/syntax";
 import type { ReportedTrialFinding } from "../../../provider/src/engine/files/trial";
-import { editMainCf, type MainChanges } from "../../../provider/src/mail/configuration/model/mainCf";
-import { editMasterCf, type MasterChanges } from "../../../provider/src/mail/configuration/model/masterCf";
 import { planMail } from "../../../provider/src/mail/relay/model/plan";
 import { planExpectFile, type Expectation } from "../../../provider/src/mail/configuration/model/policy";
 import { postfixTrial } from "../../../provider/src/mail/configuration/trial";

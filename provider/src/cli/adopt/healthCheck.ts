@@ -1,5 +1,5 @@
 /** Recognizes the CIB objects of a health check, and converts them to the `healthCheck` input of an SmtpStack. */
-import { validateHealthCheck } from "../../mail/stack/healthCheck";
+import { healthCheckRules } from "../../mail/stack/model/validValues";
 import {
   defaultCheckPort,
   healthCheckBanConstraint,
@@ -13,8 +13,7 @@ import { healthCheckOperations, keepsGateAtLevel, testsAtLevel } from "../../pac
 import type { Lookup } from "../../pacemaker/model/lookup";
 import { hotStandbyCloneId } from "../../pacemaker/model/hotStandby";
 import { findAgentObjects } from "./agentObjects";
-import type { Declaration, Inputs } from "./declaration";
-import { omit } from "./spelling";
+import { withInputs, omit, type Declaration, type Inputs } from "./declaration";
 
 export interface AdoptedHealthCheck {
   readonly id: string;
@@ -101,12 +100,7 @@ export function asHealthCheck(
 }
 
 function areValidSettings(settings: Inputs): boolean {
-  try {
-    validateHealthCheck("", settings);
-    return true;
-  } catch {
-    return false;
-  }
+  return Object.entries(healthCheckRules).every(([field, [, isValid]]) => isValid(settings[field]));
 }
 
 /** The start and stop timeout in the metadata of our agents. */
@@ -123,7 +117,7 @@ export function createHealthCheckAdjuster(
   const checkedServiceIds = new Set(declarations.filter(isHealthCheckDeclaration).map(checkedServiceId));
   return (declaration) => {
     if (declaration.kind === "systemdResource" && checkedServiceIds.has(declaration.id))
-      return { ...declaration, inputs: { ...declaration.inputs, reportCrashes: true } };
+      return withInputs(declaration, { reportCrashes: true });
     if (!isAgentDeclaration(declaration) || declaration.inputs.operations === undefined) return declaration;
     const operations = Object.entries(declaration.inputs.operations as Record<string, Inputs>).map(
       ([name, operation]) => [
@@ -131,7 +125,7 @@ export function createHealthCheckAdjuster(
         name !== "monitor" && operation.timeout === advisedTimeout ? omit(operation, "timeout") : operation,
       ],
     );
-    return { ...declaration, inputs: { ...declaration.inputs, operations: Object.fromEntries(operations) } };
+    return withInputs(declaration, { operations: Object.fromEntries(operations) });
   };
 }
 

@@ -1,17 +1,25 @@
-/** Finds the parameters, services and files that a program has dropped from a Postfix configuration. */
+/**
+ * Reports the parameters, services and files that a program has dropped from a Postfix configuration, and deletes the
+ * files if it has `undoRemoved`.
+ */
 import { holdsUnknown } from "../../engine/lifecycle/schema";
 import { isProperties, type Properties } from "../../engine/manifest/inputs";
 import { postfixFilePaths, resolvePostfixPath } from "./model/desiredFiles";
-import { defaultPostfixInstance, postfixConfigFolder, postfixInstanceOfUnit } from "../model/instance";
+import { configFolderOfUnit } from "../model/instance";
 import { describeKeptFiles, type FindLeftovers } from "../../resources/files/leftovers";
+import { copyFolder, keepCopies } from "../../engine/files/copies";
+import { deleteFilesOnAllNodes } from "../../engine/files/delete";
+import type { FilesNode } from "../../engine/files/inspect";
+import { findDroppedFiles } from "./model/formerSettings";
+import { withBuiltPaths } from "./model/maps";
+import { findTableUses } from "./model/tableUses";
+import { findForeignFiles } from "../../resources/files/foreignContent";
+import type { DeclaredFiles } from "../../resources/files/rolloutPlan";
 
 /** The declared values by name, or undefined if the names are unknown or hidden. */
 type Entries = Properties | undefined;
 
 const entriesOf = (input: unknown = {}): Entries => (isProperties(input) ? input : undefined);
-
-const folderOf = ({ unit }: Properties): string =>
-  postfixConfigFolder(postfixInstanceOfUnit(String(unit)) ?? defaultPostfixInstance);
 
 function parametersOf({ main, tls }: Properties): Entries {
   const declared = entriesOf(main);
@@ -21,7 +29,7 @@ function parametersOf({ main, tls }: Properties): Entries {
 const servicesOf = ({ master }: Properties): Entries => entriesOf(master);
 
 function filesOf(inputs: Properties): Entries {
-  const [folder, maps, files] = [folderOf(inputs), entriesOf(inputs.maps), entriesOf(inputs.files)];
+  const [folder, maps, files] = [configFolderOfUnit(inputs.unit), entriesOf(inputs.maps), entriesOf(inputs.files)];
   if (!maps || !files) return undefined;
   const { key, cert } = postfixFilePaths(folder);
   const names = [...Object.keys({ ...maps, ...files }), ...(inputs.tls === undefined ? [] : [key, cert])];
@@ -41,8 +49,8 @@ const asNulls = (names: readonly string[]): string =>
   `{ ${names.map((name) => `${/^[a-z_]\w*$/i.test(name) ? name : JSON.stringify(name)}: null`).join(", ")} }`;
 
 export const findPostfixLeftovers: FindLeftovers = (previous, declared) => {
-  const folder = folderOf(previous);
-  const sameInstance = declared.filter((one) => holdsUnknown(one.unit) || folderOf(one) === folder);
+  const folder = configFolderOfUnit(previous.unit);
+  const sameInstance = declared.filter((one) => holdsUnknown(one.unit) || configFolderOfUnit(one.unit) === folder);
   const parameters = findDropped(parametersOf(previous), sameInstance.map(parametersOf));
   const services = findDropped(servicesOf(previous), sameInstance.map(servicesOf));
   const { main, master } = postfixFilePaths(folder);
@@ -86,3 +94,43 @@ export const findPostfixLeftovers: FindLeftovers = (previous, declared) => {
   );
   return { sentences: [...kept, ...stillRemoved], isExpected: kept.length === 0 };
 };
+
+/** @param nodes as they were before the rollout */
+export async function deleteDroppedFiles(
+  { session, resource, wanted }: Pick<DeclaredFiles, "session" | "resource" | "wanted">,
+  folder: string,
+  nodes: readonly FilesNode[],
+): Promise<void> {
+  const { main, master } = postfixFilePaths(folder);
+  const ofOthers = session.program.checkedResources().flatMap(({ type, inputs }) => type.providedFiles?.(inputs) ?? []);
+  const dropped = nodes.flatMap((at) => {
+    const { files } = wanted(at);
+    const textOf = (wantedPath: string): string => files.find(({ path }) => path === wantedPath)!.content;
+    const uses = findTableUses(textOf(main), textOf(master), { config_directory: folder });
+    return findDroppedFiles(at.inspection.files[main]!.text!, textOf(main))
+      .filter(({ path }) => !ofOthers.includes(path))
+      .map(({ path, wasPresent }) => ({ path, stays: wasPresent || uses.some((use) => use.path === path) }));
+  });
+  const kept = new Set(dropped.filter(({ stays }) => stays).map(({ path }) => path));
+  const sources = [...new Set(dropped.map(({ path }) => path))].filter((path) => !kept.has(path));
+  if (kept.size > 0)
+    session.reporter.warn(
+      resource,
+      `These files stay as the program last declared them, because a setting names them or a node had them before: ` +
+        `${[...kept].join(", ")}. ${copyFolder} has what they have replaced.`,
+    );
+  if (sources.length === 0) return;
+  const declared = wanted(nodes[0]!);
+  const inUse = [...declared.files.map(({ path }) => path), ...declared.builds.map(({ makes }) => makes)];
+  await deleteFilesOnAllNodes(session, resource, {
+    paths: sources.flatMap(withBuiltPaths).filter((path) => !inUse.includes(path)),
+    folders: [],
+    activate: [],
+    // A node that is down keeps its records until its own rollout.
+    isRepeated: true,
+    beforeDelete(found) {
+      const foreign = found.map((at) => findForeignFiles(at, sources, { files: [], builds: [] }, undefined));
+      return keepCopies(session.reporter, resource, foreign);
+    },
+  });
+}

@@ -1,4 +1,7 @@
-/** Reads the nodes' Postfix for a comparison that takes the program's declarations into account. */
+/**
+ * Reads the nodes' Postfix as it would be with the program's declarations, to compare the nodes and to find missing
+ * packages.
+ */
 import { declaredMaps } from "./model/declaredTables";
 import { startOfTable } from "./model/tableFile";
 import { observeShared } from "../../pacemaker/cib/cibReader";
@@ -12,11 +15,13 @@ import {
   planDeclaredAdditions,
   type DeclaredPostfix,
 } from "./model/desiredFiles";
-import { defaultPostfixInstance, postfixConfigFolder, postfixInstanceOfUnit } from "../model/instance";
-import { joinServiceFields } from "./model/masterCf";
+import { postfixConfigFolder, configFolderOfUnit } from "../model/instance";
+import { joinServiceFields } from "./model/syntax";
 import type { PerNodeValues, PlannedSettings, PostfixSetup } from "../comparison/model/sync";
 import { comparedNodes, readPostfixSetups, type NodeSetups } from "../comparison/configDifferences";
 import type { ClusterSession } from "../../engine/session/clusterSession";
+import { groupEntries } from "../../common/groups";
+import { printable } from "../../common/toolOutput";
 
 export interface PlannedSetups extends NodeSetups {
   /** Undefined if the program has no `PostfixConfiguration` for the instance. */
@@ -53,9 +58,7 @@ function findDeclarations(
   ];
   const inputsOf = (type: string): Properties[] =>
     declarations.filter((one) => one.type === type).map(({ inputs }) => inputs);
-  const ofInstance = inputsOf("postfixConfiguration").filter(
-    ({ unit }) => postfixConfigFolder(postfixInstanceOfUnit(String(unit)) ?? defaultPostfixInstance) === folder,
-  );
+  const ofInstance = inputsOf("postfixConfiguration").filter(({ unit }) => configFolderOfUnit(unit) === folder);
   const synchronized = inputsOf("synchronizedFiles").map(({ files }) => ({ files }));
   const all = [...ofInstance, ...synchronized].map(
     ({ main = {}, master = {}, maps = {}, files = {}, tls }: Properties) =>
@@ -149,4 +152,28 @@ function perNodeValues(configurations: readonly DeclaredPostfix[], nodes: readon
       Object.entries(parametersFor(one, node)).filter(([name]) => perNodeParameters(one.main).includes(name)),
     );
   return new Map(nodes.map((node) => [node, Object.fromEntries(valuesOf(node))]));
+}
+
+/**
+ * Warns of the packages and programs that the declared configuration needs, and that a node lacks. This is no refusal,
+ * because another resource of the same update may install the package. Never throws.
+ */
+export async function warnOfMissingPackages(
+  session: ClusterSession,
+  resource: string,
+  instance: string,
+): Promise<void> {
+  if (session.isShadow || session.pulumi.previewWasShown()) return;
+  // The check of the files reports a cluster or a Postfix that cannot be read.
+  const planned = await readPlannedSetups(session, instance).catch(() => undefined);
+  const missing = [...(planned?.setups ?? [])].flatMap(([node, { needs }]) =>
+    Object.entries(needs)
+      .filter(([, { isMet }]) => !isMet)
+      .map(([what, { setting }]): [string, string] => [`${setting} needs ${what}`, node]),
+  );
+  for (const [need, nodes] of groupEntries(missing))
+    session.reporter.warnOnce(
+      resource,
+      `${printable(session, need)}, which is missing on ${nodes.join(", ")}. Install it there, or the mail that depends on it fails.`,
+    );
 }

@@ -1,8 +1,8 @@
 /** Builds the program that finds the milters, filters, SASL servers and policy servers of a Postfix configuration. */
-import { parseServiceOverrides } from "../configuration/model/masterCf";
+import { parseServiceOverrides } from "../configuration/model/syntax";
 import type { ServerRole } from "../model/serverUnits";
 import type { PostfixSetup } from "../comparison/model/sync";
-import { expandKnownReferences } from "../configuration/model/references";
+import { expandKnownReferences } from "../configuration/model/expansion";
 import { programOf } from "../../node/program";
 
 /** A TCP address, or the possible paths of a socket: an absolute path depends on whether the client runs in a chroot. */
@@ -42,7 +42,7 @@ export function servicesArgument({ main, master }: PostfixTexts): string {
     const overrides = parseServiceOverrides(line);
     const values = new Map([...Object.entries({ ...defaults, ...main }), ...overrides]);
     // A server in a condition such as ${name?value} counts as used.
-    const expand = (text: string): string => expandKnownReferences(text, values).text.replace(/\$\{\w+[?:]/g, "{");
+    const expand = (text: string): string => expandKnownReferences(text, values).replace(/\$\{\w+[?:]/g, "{");
     const settings = Object.fromEntries([...values].map(([parameter, text]) => [parameter, expand(text)]));
     return { name, type, columns, program: columns[5] ?? "", arguments: "", settings, options: [...overrides.keys()] };
   });

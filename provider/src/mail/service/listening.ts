@@ -5,14 +5,13 @@ import { printable } from "../../common/toolOutput";
 import { holdsUnknown } from "../../engine/lifecycle/schema";
 import { primitivesDeclared } from "../../engine/manifest/queries";
 import type { KnownProgram } from "../../engine/manifest/knownProgram";
-import { findListeningProblems } from "../model/listening";
+import { findListeningProblems, findSmtpPorts } from "../model/listening";
 import { postfixInstanceOfUnit } from "../model/instance";
-import { findSmtpPorts } from "../model/smtpPorts";
 import type { PostfixSetup } from "../comparison/model/sync";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { readPlannedSetups } from "../configuration/plannedPostfix";
 import type { Inputs } from "../../resources/group/schema";
-import { filesystemAgent } from "../../pacemaker/model/agent";
+import { filesystemAgent } from "../../pacemaker/model/mounts";
 
 interface Members {
   readonly addresses: readonly string[];

@@ -33,8 +33,7 @@ export function stackContext(
 ): StackContext {
   const connection = connectionInput(args.connection, name);
   const prefix = withFallback(args.idPrefix, name);
-  const prefixedId = (suffix: string): pulumi.Input<string> =>
-    typeof prefix === "string" ? `${prefix}${suffix}` : pulumi.interpolate`${prefix}${suffix}`;
+  const prefixedId = (suffix: string): pulumi.Input<string> => deriveFromId(prefix, (id) => id + suffix);
   const ids = {
     ip: withFallback(args.ids?.ip, prefixedId("_ip")),
     service: withFallback(args.ids?.service, prefixedId("_service")),
@@ -73,4 +72,15 @@ export function withFallback<Fallback extends string | undefined>(
 function portsOrDefault(listeningPorts: SmtpStackArgs["listeningPorts"]): pulumi.Input<number[]> {
   if (listeningPorts === undefined) return [smtpPort];
   return pulumi.output(listeningPorts).apply((ports) => ports ?? [smtpPort]);
+}
+
+/**
+ * Derives a value from an id, synchronously if the id is a plain string. The other resources of the program can wait
+ * only for ids that are known when they are constructed, so a plain id must not become an Output.
+ */
+export function deriveFromId<Value>(
+  id: pulumi.Input<string>,
+  derive: (id: string) => Value,
+): Value | pulumi.Output<Value> {
+  return typeof id === "string" ? derive(id) : pulumi.output(id).apply(derive);
 }

@@ -5,13 +5,12 @@ import { refusedChange } from "../../../common/errors";
 import {
   hotStandbyParameters,
   hotStandbyError,
-  parsePostconfOutput,
   findHotStandbyProblems,
   type PostfixSettings,
 } from "../../model/listening";
 import { emptyMynetworksOption } from "../../model/instance";
-import { findDifferingParameters, parseMainCf, type MainChanges } from "./mainCf";
-import { expansionArguments } from "./references";
+import { findDifferingParameters, parseMainCf, type MainChanges } from "./syntax";
+import { expansionArguments } from "./expansion";
 
 /** The exit code and the output (`words`) of a command on a node. */
 interface CommandOutput {
@@ -61,7 +60,7 @@ export function parseEffectiveSettings(outputs: readonly CommandOutput[]): Effec
   const linesOf = (text: string): string[] => text.split("\n").filter(Boolean);
   return {
     set: parseMainCf(set),
-    parameters: parsePostconfOutput(parameters),
+    parameters: parseMainCf(parameters),
     services: linesOf(services),
     expandedNames: new Map(
       linesOf(names).map((line) => {

@@ -3,9 +3,9 @@ import { isIP } from "node:net";
 import type { Cib, Primitive } from "../../../pacemaker/model/cib";
 import { sameAddress } from "../../../pacemaker/model/network";
 import { isNetworkOnly } from "../../../pacemaker/model/networkMembers";
-import { expandReferences } from "../../configuration/model/references";
+import { expandReferences } from "../../configuration/model/expansion";
 import type { PostfixSetup } from "../../comparison/model/sync";
-import { mountDirectoryOf } from "../../../pacemaker/model/agent";
+import { mountDirectoryOf } from "../../../pacemaker/model/mounts";
 
 export const handicapKinds = ["storage", "route", "address", "relay"] as const;
 
