@@ -4,7 +4,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import type { Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
-import { decodeText } from "../common/textEncoding";
+import { decodeText, findTextProblem, notText } from "../common/textEncoding";
 import {
   hostKeyAlgorithms,
   keyFingerprint,
@@ -15,7 +15,7 @@ import {
   type HostKeyPin,
 } from "./hostKey";
 import { knownHostMatches, knownHostsName, parseKnownHosts, type KnownHost } from "./knownHosts";
-import type { Endpoint } from "./endpoint";
+import { endpointOf, type Endpoint } from "./endpoint";
 
 /** The information against which one host's key is verified. */
 export interface HostTrust {
@@ -66,12 +66,15 @@ export function loadHostTrust(
   files: readonly string[] = defaultKnownHostsFiles(),
 ): HostTrust {
   const pins = parsePinsForHost(connection, endpoint.host);
+  const problem = findTextProblem(connection.knownHosts ?? "");
+  if (problem !== undefined)
+    throw new PacemakerError("configuration", `${endpoint.label}: connection.knownHosts ${problem}.`, endpoint.host);
   const unreadableFiles: string[] = [];
   const read = (file: string): string => {
     const result = readKnownHosts(file);
     if ("text" in result) return result.text;
-    if (pins.length === 0) throw unreadableFileError(file, result.code, endpoint);
-    unreadableFiles.push(`${file} (${result.code})`);
+    if (pins.length === 0) throw unreadableFileError(file, result.cause, endpoint);
+    unreadableFiles.push(`${file} (${result.cause})`);
     return "";
   };
   const texts =
@@ -107,22 +110,23 @@ function parsePinsForHost(connection: Connection, host: string): HostKeyPin[] {
 }
 
 /**
- * Returns the text of a known_hosts file, which is empty if the file does not exist. Returns the code of any other
+ * Returns the text of a known_hosts file, which is empty if the file does not exist. Returns the cause of any other
  * error, so that an unreadable file is not mistaken for an empty one.
  */
-export function readKnownHosts(file: string): { text: string } | { code: string } {
+export function readKnownHosts(file: string): { text: string } | { cause: string } {
   try {
-    return { text: decodeText(readFileSync(file)).text };
+    const text = decodeText(readFileSync(file), { isAscii: true });
+    return text === undefined ? { cause: `it ${notText}` } : { text };
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? String(error);
-    return code === "ENOENT" || code === "ENOTDIR" ? { text: "" } : { code };
+    return code === "ENOENT" || code === "ENOTDIR" ? { text: "" } : { cause: code };
   }
 }
 
-function unreadableFileError(file: string, code: string, endpoint: Endpoint): PacemakerError {
+function unreadableFileError(file: string, cause: string, endpoint: Endpoint): PacemakerError {
   return new PacemakerError(
     "configuration",
-    `${endpoint.label}: cannot verify the host key, because ${file} cannot be read (${code}). ` +
+    `${endpoint.label}: cannot verify the host key, because ${file} cannot be read (${cause}). ` +
       "Make it readable, or set `knownHosts`, or this host's key in `hostKeys`, in the connection.",
     endpoint.host,
   );
@@ -266,4 +270,30 @@ export function hostKeyError(
         );
     }
   }
+}
+
+// Looks up the trusted host keys of a connection, without contacting the hosts.
+
+const pinText = (pin: string): string => pin.trim();
+
+/**
+ * Returns the trusted keys of each host, in the format of `hostKeys`: the host's pinned keys, or else its known_hosts
+ * key of the type that a login prefers. Hosts without a known key are omitted.
+ */
+export function trustedHostKeys(connection: Connection): Record<string, string | readonly string[]> {
+  return Object.fromEntries(
+    connection.hosts.flatMap((host) => {
+      const pinned = connection.hostKeys?.[host];
+      if (pinned !== undefined) return [[host, typeof pinned === "string" ? pinText(pinned) : pinned.map(pinText)]];
+      const trust = loadHostTrust(connection, endpointOf(connection, host));
+      const [preferredAlgorithm] = hostKeyAlgorithms(trustedKeyTypes(trust));
+      const entry = trust.knownHostsEntries.find(
+        ({ marker, key }) =>
+          marker === "none" &&
+          // Compare algorithms, not key types: a key of the type "ssh-rsa" has algorithms such as "rsa-sha2-512".
+          hostKeyAlgorithms([key.type])[0] === preferredAlgorithm,
+      );
+      return entry ? [[host, formatPublicKeyLine(entry.key)]] : [];
+    }),
+  );
 }
