@@ -66,7 +66,7 @@ export interface BenchOptions {
 export const usage = `Usage: npm run bench -- [OPTIONS]
 
 Measures on a lab of its own, which it brings up and takes down again. After each part it writes results.json,
-results.svg and the tables of docs/reference/measurements.md.
+results.svg and the tables of docs/internals/measurements.md.
 
   --only PART      may be repeated (default: all). The figures of the other parts stay as they were
                      failover         a planned failover with timeouts of 5 s
@@ -118,7 +118,7 @@ results.svg and the tables of docs/reference/measurements.md.
   --shrink N       for "daily": divide every size by N (1)
   --suite NAME     bookworm or trixie (bookworm)
   --out FOLDER     where results.json and results.svg go (bench; of another suite, bench/SUITE). With any
-                   folder but bench, docs/reference/measurements.md stays as it is
+                   folder but bench, docs/internals/measurements.md stays as it is
   --report         measure nothing, and write the files again from results.json
   --keep           leave the lab up, and use one that is`;
 

@@ -1,4 +1,4 @@
-/** The tables of docs/reference/measurements.md. Each stands between `<!-- NAME: begin -->` and `<!-- NAME: end -->`. */
+/** The tables of docs/internals/measurements.md. Each stands between `<!-- NAME: begin -->` and `<!-- NAME: end -->`. */
 import { join } from "node:path";
 import { format, resolveConfig } from "prettier";
 import { parts } from "./arguments";
@@ -16,7 +16,7 @@ import { fencingFigures } from "./fencingFigures";
 import { twoNodeHead, twoNodeRows } from "./twoNodes/table";
 import { addressAlone, idleMeasure, loadedDays, loadMeasure, twoNodeFigure, twoNodeSides } from "./twoNodesFigures";
 
-export const pageFile = join(__dirname, "../docs/reference/measurements.md");
+export const pageFile = join(__dirname, "../docs/internals/measurements.md");
 
 /** A row's label, and for each column the name of a figure, or a ratio. */
 type Row = readonly [label: string, ...figures: (string | Derived | undefined)[]];

@@ -1,4 +1,4 @@
-/** The files that are written from the figures: results.json, results.svg and docs/reference/measurements.md. */
+/** The files that are written from the figures: results.json, results.svg and docs/internals/measurements.md. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { folderOf } from "./arguments";

@@ -1,4 +1,4 @@
-/** The values for a takeover within seconds. docs/reference/measurements.md says which stalls they tolerate. */
+/** The values for a takeover within seconds. docs/internals/measurements.md says which stalls they tolerate. */
 export const fastTakeover = {
   cluster: {
     totem: { token: 500, token_coefficient: 0 },

@@ -76,7 +76,7 @@ export function labConnection(lab: Lab): LabConnection {
   };
 }
 
-/** The same by `pulumi config`, as first-use.md has it; what is left out has its default. */
+/** The same by `pulumi config`, as the manual has it; what is left out has its default. */
 export function configuredConnection(lab: Lab): Record<"plain" | "secret", Record<string, string>> {
   const hosts = lab.hosts.flatMap((host, index) => [
     [`pacemaker:connection.hosts[${index}]`, host],

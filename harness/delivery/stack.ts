@@ -2,7 +2,7 @@
 import { relayHost } from "../mail/relay";
 
 /**
- * The inputs of the cold program, which docs/getting-started/first-use.md shows. It sets no standby. The defaults are
+ * The inputs of the cold program, which docs/postfix/stack.md shows. It sets no standby. The defaults are
  * spelled out for `withOnly`, and the stickiness also outweighs the preferences of tests.
  */
 export const coldInputs = {

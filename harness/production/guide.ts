@@ -1,4 +1,4 @@
-/** Follows docs/getting-started/production.md on a lab: two or three nodes, an admin host and a monitoring host. */
+/** Follows docs/relay/setup.md on a lab: two or three nodes, an admin host and a monitoring host. */
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -10,7 +10,13 @@ import { nodePaths } from "../../lab/paths";
 import { REPO } from "../places";
 import { run, tarball } from "../install";
 
-const guidePage = "docs/getting-started/production.md";
+const guidePage = "docs/relay/setup.md";
+
+/** The sections of other pages that continue the guide, in their order. */
+const laterSections = {
+  "docs/relay/maintenance.md": ["Monthly updates", "If the state is lost", "Remove the relay"],
+  "examples/from-scratch/README.md": ["With fencing", "Add BMCs", "Prove the fencing"],
+};
 
 /** The nodes of the set-up with fencing. */
 export const nodes = ["node-01", "node-02", "node-03"];
@@ -62,7 +68,12 @@ export type SetUp = "two plain machines" | "fencing";
 
 export class Guide {
   /** The blocks of commands that have not run yet. */
-  readonly blocks = sectionsOf(guidePage).flatMap(({ heading, texts }) => texts.map((text) => ({ heading, text })));
+  readonly blocks = [
+    ...sectionsOf(guidePage),
+    ...Object.entries(laterSections).flatMap(([page, headings]) =>
+      sectionsOf(page).filter(({ heading }) => headings.includes(heading)),
+    ),
+  ].flatMap(({ heading, texts }) => texts.map((text) => ({ heading, text })));
 
   /** The nodes of this set-up. */
   readonly nodes: readonly string[];

@@ -47,7 +47,7 @@ export async function runConstraintRound(lab: Lab, project: Project, round: Cons
     happened: happenedByInstance(runningBefore, await runningInstances(lab), history.actions),
     warned: warningsIn(printed),
   };
-  // The preview cannot know the promotion scores that an agent sets when it starts: see docs/operating/changes.md#limits.
+  // The preview cannot know the promotion scores that an agent sets when it starts: see docs/internals/previews.md.
   const isBlindSpot =
     !failed &&
     history.actions.some(({ task }) => task === "promote") &&

@@ -22,7 +22,7 @@ import { waitUntil } from "../../lab/wait";
 import { cutCorosync, cutReplication } from "../machines/faults";
 
 const suite = oneSuite("bookworm");
-const updateBlock = (index: number) => blockOf("docs/operating/routine.md", "Update or reboot a node", index);
+const updateBlock = (index: number) => blockOf("docs/relay/maintenance.md", "Monthly updates", index);
 const replaceBlock = (index: number) =>
   blockOf("examples/replicated-mail/README.md", "Replace a disk or a machine", index);
 
@@ -47,7 +47,7 @@ test(`the routine of examples/replicated-mail (${suite})`, async (t) => {
   const check = async () => (await oursIn(project, ["explain", "--check"])).stdout;
   async function awaitOk(): Promise<string> {
     const active = await waitRedundant(lab);
-    await eventually("the check to pass", () => onAdminHost(project, updateBlock(2)), 120);
+    await eventually("the check to pass", () => onAdminHost(project, "npx pulumi-pacemaker explain --check"), 120);
     return active;
   }
   async function arrived(active: string, messages: readonly string[]): Promise<void> {

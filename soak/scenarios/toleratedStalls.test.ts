@@ -1,6 +1,6 @@
 /**
  * Finds the longest stalls of the active node that the values of the fast takeover tolerate.
- * docs/reference/measurements.md#no-false-failovers has them.
+ * docs/internals/measurements.md#no-false-failovers has them.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -12,8 +12,8 @@ import { REPO } from "../../harness/places";
 
 const readme = readFileSync(join(REPO, "README.md"), "utf8");
 
-test("the program of first-use.md has the inputs that the bench measures", () => {
-  const page = readFileSync(join(REPO, "docs/getting-started/first-use.md"), "utf8");
+test("the program of stack.md has the inputs that the bench measures", () => {
+  const page = readFileSync(join(REPO, "docs/postfix/stack.md"), "utf8");
   const [, inputs = ""] = /new pacemaker\.SmtpStack\("smtp", \{\n([^]*?)\n *\}\);/.exec(page) ?? [];
   const shownInputs = inputs
     .split("\n")

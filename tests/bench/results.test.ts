@@ -34,7 +34,7 @@ function storedRatios(figures: Figures): number[] {
 }
 
 describe("the committed files are what `npm run bench -- --report` writes", () => {
-  test("docs/reference/measurements.md", async () => {
+  test("docs/internals/measurements.md", async () => {
     assert.equal(page, await fillPage(page, readResults(publishedFolder)));
   });
 

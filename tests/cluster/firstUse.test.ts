@@ -1,4 +1,4 @@
-/** Follows first-use.md on fresh nodes whose Postfix has RHEL's habits, and has never run. */
+/** Follows "On your cluster" on fresh nodes whose Postfix has RHEL's habits, and has never run. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -17,11 +17,11 @@ import { handIn, otherNodes, program, sh } from "../../harness/postfix/stack";
 import { labDown, labUp, startNode, stopNode } from "../../lab";
 import { read } from "../docs/pages";
 
-const page = "docs/getting-started/first-use.md";
+const page = "docs/postfix/stack.md";
 
 const coldProgram = /```typescript\n(.*?)```/s.exec(read(page))![1]!;
 
-test("first-use.md leads from fresh nodes with RHEL's habits to a failover", async (t) => {
+test("the manual leads from fresh nodes with RHEL's habits to a failover", async (t) => {
   const name = testLabName("rhel");
   await labDown(name);
   t.after(() => labDown(name));

@@ -7,8 +7,8 @@ const examples = ["examples/from-scratch/index.ts", "examples/replicated-mail/in
 
 test("the guide's programs let the monitoring host reach the port that Prometheus reads", () => {
   const [, port] = /"192\.0\.2\.11:(\d+)"/.exec(read("contrib/prometheus/prometheus.yml"))!;
-  assert.match(read("docs/getting-started/production.md"), /^ {4}pulumi config set monitoringHost /m);
-  assert.ok(read("docs/getting-started/production.md").includes(`{ address: "192.0.2.15", ports: [${port}] }`));
+  assert.match(read("examples/from-scratch/README.md"), /^ {4}pulumi config set monitoringHost /m);
+  assert.ok(read("docs/relay/setup.md").includes(`{ address: "192.0.2.15", ports: [${port}] }`));
   for (const path of examples) assert.ok(read(path).includes(`{ address: monitoringHost, ports: [${port}] }`), path);
 });
 

@@ -8,17 +8,14 @@ import { REPO } from "../../harness/places";
 const folder = join(REPO, "examples");
 const read = (...path: string[]): string => readFileSync(join(folder, ...path), "utf8");
 
-/** The project file of an example and the page with its commands, relative to its folder. */
-const filesOf = (example: string): { project: string; page: string } =>
-  example === "platform"
-    ? { project: "program/Pulumi.yaml", page: "../../docs/getting-started/platform.md" }
-    : { project: "Pulumi.yaml", page: "README.md" };
+/** The project file of an example, relative to its folder. */
+const projectOf = (example: string): string => (example === "platform" ? "program/Pulumi.yaml" : "Pulumi.yaml");
 
-const pageOf = (example: string): string => read(example, filesOf(example).page);
+const pageOf = (example: string): string => read(example, "README.md");
 
 /** The keys that the project declares without a default, or that its program requires if it declares none. */
 function neededKeys(example: string): string[] {
-  const [, config = ""] = read(example, filesOf(example).project).split("\nconfig:\n");
+  const [, config = ""] = read(example, projectOf(example)).split("\nconfig:\n");
   if (config === "")
     return [...read(example, "index.ts").matchAll(/config\.require.*?\("(\w+)"/g)].map(([, key]) => key!);
   return config

@@ -6,6 +6,6 @@ const firstProgramOf = (page: string) => /```typescript\n(.*?)```/s.exec(read(pa
 
 test("the README, the demo and the guide have one first program, of at most twelve lines", () => {
   assert.equal(firstProgramOf("README.md"), read("index.ts"));
-  assert.equal(firstProgramOf("docs/getting-started/production.md"), read("index.ts"));
+  assert.equal(firstProgramOf("docs/relay/setup.md"), read("index.ts"));
   assert.ok(read("index.ts").trimEnd().split("\n").length <= 12);
 });

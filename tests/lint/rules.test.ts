@@ -73,12 +73,9 @@ describe("lint rules", () => {
 describe("docs/reference/cli.md", () => {
   const page = readFileSync(join(__dirname, "../../docs/reference/cli.md"), "utf8");
 
-  test("has exactly one section per rule, in the same order as the code", () => {
-    const parts = [...page.matchAll(/^### (.+)$/gm)].map(([, name]) => name);
-    assert.deepEqual(parts, Object.keys(lintRules));
-  });
-
-  test("gives a description and a fix for each rule", () => {
-    for (const part of page.split(/^### /m).slice(1)) assert.match(part, /\n\n.+\n[^]*\*\*To end it:\*\* .+/, part);
+  test("describes each rule once, in the same order as the code", () => {
+    const [, section = ""] = page.split("\n## Lint rules\n");
+    const described = [...section.matchAll(/^- `([^`]+)`: \S/gm)].map(([, name]) => name);
+    assert.deepEqual(described, Object.keys(lintRules));
   });
 });

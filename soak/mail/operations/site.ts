@@ -1,4 +1,4 @@
-/** The set-up of docs/getting-started/production.md, made by the guide's own commands. */
+/** The set-up of docs/relay/setup.md, made by the guide's own commands. */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { Bmcs } from "../../../harness/fencing/bmcs";

@@ -101,7 +101,7 @@ test("a stack that gets a gate, and gives it up", async (t) => {
   });
 
   await t.test("the manual's command and the repair of a split raise an admin_epoch of any size", async () => {
-    const manual = blockOf("docs/postfix/without-quorum.md", "Changes while a node is missing");
+    const manual = blockOf("docs/postfix/failover.md", "Changes while a node is missing");
     for (const script of [manual, machineScript("node.sh")]) {
       const before = Number.parseInt(await epoch(lab));
       assert.ok(before > 1_000_000);

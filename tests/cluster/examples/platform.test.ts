@@ -1,5 +1,5 @@
 /**
- * The commands of docs/getting-started/platform.md, outside the checkout and with the packed tarball. One lab is the
+ * The commands of examples/platform/README.md, outside the checkout and with the packed tarball. One lab is the
  * cluster of staging, and afterwards that of production. The subtests build on each other.
  */
 import assert from "node:assert/strict";
@@ -26,7 +26,7 @@ import { runInLab } from "../../../harness/cluster/pulumi";
 import { run, tarball } from "../../../harness/install";
 import { sectionsOf } from "../../../harness/production/guide";
 
-const page = "docs/getting-started/platform.md";
+const page = "examples/platform/README.md";
 
 /** Runs npm's commands, which need the registry and no cluster, and returns their output. */
 function outsideLab(folder: string, script: string): Promise<string> {

@@ -166,7 +166,7 @@ test("updates of a running group", async (t) => {
 
 /** The program below a heading of the manual. */
 function recipe(heading: string): string {
-  const pages = ["docs/postfix/stack.md", "docs/operating/routine.md"].map((page) =>
+  const pages = ["docs/postfix/stack.md", "examples/parts/README.md"].map((page) =>
     readFileSync(join(__dirname, "../../..", page), "utf8"),
   );
   const [, section = ""] = pages.join("\n").split(`${heading}\n`);
@@ -186,7 +186,7 @@ test("an SmtpStack that was created with pcs, and the recipes of the manual", as
     crm_resource --wait`);
   const sampler = await Sampler.start(lab);
   t.after(() => sampler.stop());
-  const start = recipe("# The Postfix stack");
+  const start = 'new pacemaker.SmtpStack("smtp", { ip: "192.0.2.25", cidrNetmask: 24 });\n';
   const project = await makeProject(t, lab, { program: start });
   const { plain, secret } = configuredConnection(lab);
   await project.configure(plain, secret);

@@ -84,7 +84,7 @@ test(`drills and moves of a cold standby (${suite})`, async (t) => {
       /smtp-stack: cannot run the drill "standby": Pacemaker's simulation shows that smtp_ip, smtp_service would not run on any node without/,
     );
 
-    // docs/operating/routine.md gives the second command of each pair for ending a drill by hand.
+    // docs/relay/maintenance.md gives the second command of each pair for ending a drill by hand.
     for (const [fault, revert] of [
       [
         `crm_attribute --node ${other} --name standby --lifetime reboot --update on`,

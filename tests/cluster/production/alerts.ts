@@ -1,4 +1,4 @@
-/** The alerts of docs/getting-started/production.md fire for a fault of its two nodes, and clear after it. */
+/** The alerts of docs/relay/setup.md fire for a fault of its two nodes, and clear after it. */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { banner } from "../../../harness/cluster";

@@ -1,4 +1,4 @@
-/** The steps of docs/getting-started/production.md that both of its set-ups share. */
+/** The steps of docs/relay/setup.md that both of its set-ups share. */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { freshMachines } from "../../../harness/cluster";

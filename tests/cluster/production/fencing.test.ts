@@ -1,4 +1,4 @@
-/** The section "With fencing" of docs/getting-started/production.md. Containers have BMCs, but no watchdog. */
+/** The guide with the steps of examples/from-scratch/README.md. Containers have BMCs, but no watchdog. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { banner, eventually, onlyOn } from "../../../harness/cluster";

@@ -1,4 +1,4 @@
-/** Each command of docs/getting-started/production.md in its order, on two bare machines, with the packed package, certbot, pebble and Prometheus. */
+/** Each command of docs/relay/setup.md in its order, on two bare machines, with the packed package, certbot, pebble and Prometheus. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually, onlyOn } from "../../../harness/cluster";

@@ -1,4 +1,4 @@
-/** Who reaches which port of the nodes after the first update of docs/getting-started/production.md. */
+/** Who reaches which port of the nodes after the first update of docs/relay/setup.md. */
 import assert from "node:assert/strict";
 import { adminHost, monitoringHost } from "../../../harness/production/guide";
 import type { Lab } from "../../../lab";

@@ -242,7 +242,7 @@ function detectionRows({ kind, bounds }: DrillReport): string[][] {
             ? [
                 [
                   "  once systemd sees it",
-                  "when the last of its processes has exited: systemd does not know the unit's main process (healthCheck or reportCrashes corrects that, see docs/postfix/failover.md#a-killed-master-on-debian-12)",
+                  "when the last of its processes has exited: systemd does not know the unit's main process (healthCheck or reportCrashes corrects that, see docs/internals/health-check.md#a-killed-master-on-debian-12)",
                 ],
               ]
             : []),
