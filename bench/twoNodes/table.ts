@@ -1,4 +1,4 @@
-/** The table of the part "two-nodes", which the README shows too. */
+/** The table of the part "two-nodes", of which the README shows some rows. */
 import { takeoverMeasures } from "../keepalivedFigures";
 import { withTwoDigits, type Figures } from "../measure";
 import {

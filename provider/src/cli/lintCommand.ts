@@ -15,7 +15,7 @@ export const lintCommand = defineCommand({
   usage: "[--json] [--ignore NAME]... [--longest-outage TIME] [CONNECTION]",
   help: `lint checks the cluster for configuration problems. Each finding shows the name of its
 rule, the affected object, why it matters, and how to fix it. lint changes nothing.
-docs/reference/cli.md describes each rule. Recommendations do not affect the exit code.
+docs/reference/cli.md lists the rules. Recommendations do not affect the exit code.
 
   --ignore NAME        skip this rule; may be given several times. In the folder of a
                        project, the stack's pacemaker:ignore also applies

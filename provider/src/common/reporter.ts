@@ -100,7 +100,7 @@ export class Reporter {
     this.preview(resource, text);
   }
 
-  /** Reports a lint finding. docs/reference/cli.md describes each rule under its name. */
+  /** Reports a lint finding. docs/reference/cli.md lists the names of the rules. */
   finding(finding: {
     readonly name: string;
     readonly object: string;

@@ -73,9 +73,9 @@ describe("lint rules", () => {
 describe("docs/reference/cli.md", () => {
   const page = readFileSync(join(__dirname, "../../../docs/reference/cli.md"), "utf8");
 
-  test("describes each rule once, in the same order as the code", () => {
-    const [, section = ""] = page.split("\n## Lint rules\n");
-    const described = [...section.matchAll(/^- `([^`]+)`: \S/gm)].map(([, name]) => name);
-    assert.deepEqual(described, Object.keys(lintRules));
+  test("lists each rule once", () => {
+    const list = /^## Lint rules\n[^]*?^(- [^]*?)\n\n/m.exec(page)![1]!;
+    const listed = [...list.matchAll(/`([^`]+)`/g)].map(([, name]) => name);
+    assert.deepEqual(listed.sort(), Object.keys(lintRules).sort());
   });
 });

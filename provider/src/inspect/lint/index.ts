@@ -1,6 +1,6 @@
 /**
  * Lists and runs all lint rules. Rule names must never change, because users ignore rules by name.
- * docs/reference/cli.md has a line for each rule.
+ * docs/reference/cli.md lists the rules.
  */
 import { isUndecided } from "../diagnosis/safeAdvice";
 import { afterPostfixRules } from "../../mail/lint/afterPostfix";
