@@ -8,7 +8,7 @@ test("a run prints each notice once, whichever session finds it, and repeats onl
   const [first, second] = [new Reporter(log), new Reporter(log)];
   for (const reporter of [first, first, second]) {
     reporter.warn("a", "is late");
-    reporter.warnOnce("b", "is late");
+    reporter.warn("b", "is late");
     reporter.note("a", "is copied");
     reporter.preview("a", "restarts");
     reporter.progress("a", 1, 2, "busy");

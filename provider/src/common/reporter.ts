@@ -83,9 +83,6 @@ export class Reporter {
 
   readonly warn: Warn = (resource, text) => this.send(true, resource, `${resource}: ${text}`);
 
-  /** The same as `warn`. */
-  readonly warnOnce: Warn = this.warn;
-
   /** Reports a fact that is not a problem. */
   note(resource: string, text: string): void {
     this.send(false, resource, `${resource}: ${text}`);
@@ -96,12 +93,7 @@ export class Reporter {
     this.send(false, resource, `expected: ${resource}: ${text}`);
   }
 
-  /** The same as `preview`. */
-  previewOnce(resource: string, text: string): void {
-    this.preview(resource, text);
-  }
-
-  /** Reports a lint finding. docs/reference/cli.md describes each rule under its name. */
+  /** Reports a lint finding. docs/reference/cli.md lists the names of the rules. */
   finding(finding: Finding): void {
     const { code, subject } = finding;
     this.send(false, subject, `lint: ${subject}: ${formatFinding(finding)} (${code})`);

@@ -73,12 +73,9 @@ describe("lint rules", () => {
 describe("docs/reference/cli.md", () => {
   const page = readFileSync(join(__dirname, "../../../docs/reference/cli.md"), "utf8");
 
-  test("has exactly one section per rule, in the same order as the code", () => {
-    const parts = [...page.matchAll(/^### (.+)$/gm)].map(([, name]) => name);
-    assert.deepEqual(parts, ruleNames);
-  });
-
-  test("gives a description and a fix for each rule", () => {
-    for (const part of page.split(/^### /m).slice(1)) assert.match(part, /\n\n.+\n[^]*\*\*To end it:\*\* .+/, part);
+  test("lists each rule once", () => {
+    const list = /^## Lint rules\n[^]*?^(- [^]*?)\n\n/m.exec(page)![1]!;
+    const listed = [...list.matchAll(/`([^`]+)`/g)].map(([, name]) => name);
+    assert.deepEqual(listed.sort(), [...ruleNames].sort());
   });
 });

@@ -68,7 +68,7 @@ export class NodeLocks {
           `${this.resource}: another update has not ended within ${limitSeconds} s: ${state}. Nothing was changed. ${timeoutAdvice}`,
           target.host.address,
         );
-      reporter.warnOnce(this.resource, `this update waits for another one, by ${holder}, and then replaces its files.`);
+      reporter.warn(this.resource, `this update waits for another one, by ${holder}, and then replaces its files.`);
       if (round.isProgressDue()) reporter.progress("another update", round.elapsedMs() / 1000, limitSeconds, state);
     }
   }

@@ -86,7 +86,7 @@ export class RolloutRecord implements RolloutObserver {
   }
 
   private warn(cause: string): void {
-    this.session.reporter.warnOnce(
+    this.session.reporter.warn(
       resourceIdOf(this.files),
       `the cluster could not be told which nodes lack these files, so a failover may choose one of them: ${cause}`,
     );

@@ -36,11 +36,11 @@ export async function assertAddressMayFloat(
   const refusal = refusalOf(id, address, reserved);
   if (refusal) throw refusal;
   if (unknown.length > 0)
-    session.reporter.warnOnce(
+    session.reporter.warn(
       id,
       `could not compare ${address.ip} with ${unknown.join("; ")}. Make sure that no machine has this address.`,
     );
-  for (const warning of describeOtherManagers(networks, address)) session.reporter.warnOnce(id, warning);
+  for (const warning of describeOtherManagers(networks, address)) session.reporter.warn(id, warning);
 
   // An address that an operator has disabled does not start, so it can be prepared while the other machine serves.
   const { program } = session;

@@ -123,7 +123,7 @@ async function reviewOwners(
   if (altered) throw new PacemakerError("conflict", `${inputs.resourceId}: ${describeRefusal(names, inputs, altered)}`);
   if (!hasState && !session.pulumi.previewWasShown())
     for (const part of foreign)
-      session.reporter.warnOnce(
+      session.reporter.warn(
         inputs.resourceId,
         `${subjectOf(inputs, part)}belongs to the stack ${part.owner}. This stack can adopt it, but will neither change nor delete it. ` +
           describeHandOver(names, part),

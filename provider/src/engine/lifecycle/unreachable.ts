@@ -19,7 +19,7 @@ export function isForgotten({ deployment }: HandlerContext, { connection }: Inpu
   if (!deployment.pulumi.forgottenRoutes().includes(routeName(connection))) return false;
   deployment
     .session(connection)
-    .reporter.warnOnce(
+    .reporter.warn(
       "cluster",
       `the resources on ${connection.hosts.join(", ")} are removed from the state only, because ${forgetVariable} is set.`,
     );

@@ -129,7 +129,7 @@ async function reportActions(
   );
   const description = describeChange({ before, after: expectedActions }, whole, hold?.why);
   const startsReplacement = afterStop === "replacement" && actionsCausedByChange({ before, after }).length > 0;
-  session.reporter.previewOnce(
+  session.reporter.preview(
     formatNames(changes),
     `${changes.length > 1 ? "these changes" : "this change"} ${description}` +
       `${startsReplacement ? "; the replacement then starts, along with any resources that had to stop" : ""}.`,
@@ -138,7 +138,7 @@ async function reportActions(
 }
 
 function reportRefusal(session: ClusterSession, change: PendingChange, error: unknown): void {
-  session.reporter.previewOnce(
+  session.reporter.preview(
     change.what,
     `in the cluster's current state, this change will be refused: ${errorMessage(error)}`,
   );

@@ -19,7 +19,7 @@ export function readLintSettings(
 ): void {
   for (const name of ignoredFindings)
     if (!Object.hasOwn(lintRules(service.lint), name))
-      reporter.warnOnce(
+      reporter.warn(
         "pacemaker:ignore",
         `there is no lint rule "${name}". "npx pulumi-pacemaker lint" shows the rule name of each finding.`,
       );
@@ -27,7 +27,7 @@ export function readLintSettings(
   const milliseconds = parsePromisedOutage(longestOutage);
   if (milliseconds !== undefined) program.recordPromisedOutage(milliseconds);
   else
-    reporter.warnOnce(
+    reporter.warn(
       "pacemaker:longestOutage",
       `"${longestOutage}" is not a duration. Set one with, for example, "pulumi config set pacemaker:longestOutage 60s".`,
     );

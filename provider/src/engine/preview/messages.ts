@@ -70,10 +70,10 @@ export async function reportDryRun(
   for (const resourceOutcome of outcomes) {
     if (!reportsExisting && !isNewResource(resourceOutcome.operation)) continue;
     const message = describeOutcome(resourceOutcome);
-    if (message !== undefined) session.reporter.previewOnce(resourceOutcome.id, message);
+    if (message !== undefined) session.reporter.preview(resourceOutcome.id, message);
   }
   warnOfStopped(session, outcomes, stopped);
-  if (commands.length > 0) session.reporter.previewOnce(`on the nodes${clusterSuffix}`, `${commands.join("; ")}.`);
+  if (commands.length > 0) session.reporter.preview(`on the nodes${clusterSuffix}`, `${commands.join("; ")}.`);
   if (!soleCause) reportSummary(session, outcomes, inCluster, commands.length > 0, clusterSuffix);
   if (reportsExisting && inCluster.some(({ what }) => what === "moves"))
     await session.service.engine.warnOfMoves(session, parseCib(shadow.now().text), effectsToTransitionDiff(inCluster));
@@ -179,7 +179,7 @@ function warnOfStopped(
   outcomes: readonly ResourceOutcome[],
   stopped: DryRunResult["stopped"],
 ): void {
-  const warn = session.reporter.warnOnce;
+  const warn = session.reporter.warn;
   const appliedIds = new Set<unknown>(outcomes.filter(wasSimulated).map(({ id }) => id));
   for (const { id, operation, outcome, effects } of outcomes) {
     const reasons = stopped.get(id);
@@ -230,7 +230,7 @@ function reportSummary(
     "deletions",
     ...(unsimulatedIds.length > maxNamedInSummary ? [`${unsimulatedIds.length} changes`] : unsimulatedIds),
   ]);
-  session.reporter.previewOnce(
+  session.reporter.preview(
     `in total${clusterSuffix}, not counting ${omitted}`,
     `${parts.join("; ") || `nothing ${hasCommands ? "else " : ""}starts, stops or moves`}.`,
   );

@@ -102,7 +102,7 @@ export const cluster = define<Properties>()({
       node: nodes.find(({ host }) => host === report.address)?.name,
     }));
     const fault = findReportedAddressFault(reports);
-    if (fault) session.reporter.warnOnce(specOf(state).clusterName, `${fault.text}.`);
+    if (fault) session.reporter.warn(specOf(state).clusterName, `${fault.text}.`);
   },
 
   isUnfinished: ({ pendingNodes, drift, isCreated, hasSafeguards }) =>

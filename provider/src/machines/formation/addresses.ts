@@ -25,7 +25,7 @@ export async function surveyAddresses(
 }
 
 export function warnOfAddressFault({ session, spec }: Survey, fault: AddressFault | undefined): void {
-  if (fault) session.reporter.warnOnce(spec.clusterName, `${fault.text}.`);
+  if (fault) session.reporter.warn(spec.clusterName, `${fault.text}.`);
 }
 
 /**

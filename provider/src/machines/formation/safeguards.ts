@@ -93,7 +93,7 @@ async function install({ session, spec }: Survey, machines: Iterable<Machine>, r
     [...machines].map(async ({ host }) => {
       const refusal = await installSafeguards(host, renderPortRules(rules));
       if (refusal !== undefined)
-        session.reporter.warnOnce(
+        session.reporter.warn(
           spec.clusterName,
           `${host.address} cannot close the cluster's ports, because nftables does not work there. Until it does, let ` +
             `another firewall admit only the nodes to them.\n${refusal}`,

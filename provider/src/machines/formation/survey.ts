@@ -145,7 +145,7 @@ async function afterCloudInit({ session, spec }: ClusterRequest, machine: Machin
   const isSetUp = facts.conf !== undefined || facts.installedPackages.has(deviceServerPackage);
   if (!facts.hasCloudInit || isSetUp) return machine;
   if (!(await waitForCloudInit(session.reporter, host, waits ? cloudInitTimeoutSeconds : 0)))
-    session.reporter.warnOnce(
+    session.reporter.warn(
       spec.clusterName,
       `cloud-init has failed on ${host.address}, so the machine may lack package sources or other settings. It is used ` +
         `as it is. See "cloud-init status --long" there.`,

@@ -74,7 +74,7 @@ export async function checkWatchdogs(
     }),
   );
   if (withSoftdog.flat().length > 0)
-    session.reporter.warnOnce(
+    session.reporter.warn(
       spec.clusterName,
       `${withSoftdog.flat().join(", ")} will use softdog, which cannot reset a machine whose kernel hangs or that is paused. ` +
         `If such a machine continues, a service may run twice. Prefer a hardware or virtual watchdog.`,
@@ -89,7 +89,7 @@ export function warnOfMissingFencing(
   const turnsOff = steps.some((step) => step.kind === "watchdog" && !step.watchdog);
   const hasGate = session.program.outline().resources.some(isGateOutline);
   if (turnsOff && !hasGate && status.fencing && ![...cib.primitives.values()].some(isFencingDevice))
-    session.reporter.warnOnce(
+    session.reporter.warn(
       spec.clusterName,
       `without the watchdog there is no fencing, so no resource will start or fail over. Declare a StonithDevice, or, if you accept ` +
         `the risk of a service running twice, ClusterProperties with "stonith-enabled": false.`,

@@ -146,7 +146,7 @@ export const postfixConfiguration: ResourceType = define<PostfixConfigurationOut
   async preflight(request) {
     const { session, inputs } = request;
     const expiry = inputs.tls && describeExpiry(normalizePem(inputs.tls.cert), Date.now());
-    if (expiry) session.reporter.warnOnce(inputs.resourceId, `the certificate in tls.cert ${expiry}.`);
+    if (expiry) session.reporter.warn(inputs.resourceId, `the certificate in tls.cert ${expiry}.`);
     if (inputs.service !== undefined) await lookForServingRelay(session, inputs);
     const isDaily =
       session.pulumi.engine?.isUpdating() && request.previous && changesOnlyMaps(request.previous, inputs);
@@ -300,7 +300,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs, previous?: Inputs
             // A node that somebody has changed must still get its new certificate.
             expectFile: isCertificateOnly() ? undefined : expectFile,
             expectation: (target, isPreflight) => serverExpectation(session, inputs, target, isPreflight),
-            warn: session.reporter.warnOnce,
+            warn: session.reporter.warn,
             scale: session.connection,
           }),
     reports: [
@@ -312,7 +312,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs, previous?: Inputs
     accept(node, reports) {
       const [, , , removed] = reports;
       const hang = removed?.code === 0 && describeRemovedServices(node, removed.words);
-      if (hang) session.reporter.warnOnce(resourceId, hang);
+      if (hang) session.reporter.warn(resourceId, hang);
       assertEffectiveSettings(
         {
           resource: resourceId,

@@ -172,7 +172,7 @@ export async function warnOfMissingPackages(
       .map(([what, { setting }]): [string, string] => [`${setting} needs ${what}`, node]),
   );
   for (const [need, nodes] of groupEntries(missing))
-    session.reporter.warnOnce(
+    session.reporter.warn(
       resource,
       `${printable(session, need)}, which is missing on ${nodes.join(", ")}. Install it there, or the mail that depends on it fails.`,
     );

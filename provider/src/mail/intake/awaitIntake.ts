@@ -107,7 +107,7 @@ export async function checkIntake(
     const text = `${formatFinding(diagnostic)}.`;
     if (!isOld && ids.includes(subject) && checksIntake(healthCheckOf(view.cib, subject)))
       throw new PacemakerError("cluster", `${resourceId}: ${text}`);
-    session.reporter.warnOnce(subject, isOld ? `this fault was there before this update: ${text}` : text);
+    session.reporter.warn(subject, isOld ? `this fault was there before this update: ${text}` : text);
   }
 }
 
@@ -129,7 +129,7 @@ export async function warnIfServedNowhere(session: ClusterReader, service: strin
   const subject = stopped === stack.service ? "" : `its address ${stopped.id} `;
   const text =
     (await describeOtherSides(session, view, stack, subject)) ?? `${subject}runs on no node, so no mail is accepted`;
-  session.reporter.warnOnce(service, `${text}. "npx pulumi-pacemaker explain" says why.`);
+  session.reporter.warn(service, `${text}. "npx pulumi-pacemaker explain" says why.`);
 }
 
 /** Returns undefined if no node that this side counts as offline can have an address of the stack. */

@@ -38,5 +38,5 @@ export async function warnOfExpiringCertificates(
   const replies = await callNodes(session, onlineNodesOf(status), certificatesProgram, { instance });
   const byNode = new Map([...replies].map(([node, certificates = []]) => [node, certificates]));
   for (const { text } of findExpiringCertificates(byNode, Date.now()))
-    session.reporter.warnOnce(resource, `${text}. Clients that verify it then send no mail: renew it.`);
+    session.reporter.warn(resource, `${text}. Clients that verify it then send no mail: renew it.`);
 }

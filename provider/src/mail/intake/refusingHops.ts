@@ -33,5 +33,5 @@ export async function warnOfPublishedRefusals(session: ClusterSession, service: 
 
 function warn({ reporter }: ClusterSession, trials: readonly StackTrials[]): void {
   for (const { code, subject, text } of trials.flatMap(diagnoseNextHops))
-    if (code !== "smtp-remark") reporter.warnOnce(subject, `${text}.`);
+    if (code !== "smtp-remark") reporter.warn(subject, `${text}.`);
 }

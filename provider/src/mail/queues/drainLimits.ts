@@ -47,7 +47,7 @@ export async function warnOfDrainLimits(session: ClusterSession, program: readon
       ? `delivers nothing, because the mail may need ${blocker.id}, which starts before Postfix and is not in "requires" ` +
         `(an agent that only configures the network needs the place "beforeAddress" or "afterAddress")`
       : `may not deliver all mail: ${describeDrainLimits(limits)}`;
-    session.reporter.warnOnce(
+    session.reporter.warn(
       id,
       `autoDrain ${problem}. Such mail stays queued on a passive node until Postfix runs there, and "explain --check" reports it.`,
     );

@@ -109,7 +109,7 @@ export async function warnOfUnpausedPorts(
     .filter((port) => !ports.includes(port))
     .sort((a, b) => a - b);
   if (missing.length === 0) return;
-  session.reporter.warnOnce(
+  session.reporter.warn(
     service,
     `gracePeriod does not cover the SMTP ${missing.length > 1 ? "ports" : "port"} ${missing.join(", ")} of master.cf, so a planned move breaks sessions ` +
       `and can refuse clients there. Set listeningPorts to [${[...ports, ...missing].join(", ")}].`,

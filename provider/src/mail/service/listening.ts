@@ -74,5 +74,5 @@ export async function checkPostfixListens(session: ClusterSession, inputs: Input
   ].join("\n");
   if (!hasOtherServer && planned?.unread.size === 0 && nodes.every(({ reasons }) => reasons.length > 0))
     throw refusedChange(`${resourceId}: ${text}`);
-  session.reporter.warnOnce(resourceId, text);
+  session.reporter.warn(resourceId, text);
 }

@@ -21,7 +21,7 @@ function compareNodes(
   reference?: string,
 ): SetupDifference[] {
   if (!planned) {
-    session.reporter.warnOnce(
+    session.reporter.warn(
       resource,
       `the Postfix configuration of the nodes can be compared only in the update, because the declared settings are not known yet.`,
     );
@@ -30,13 +30,13 @@ function compareNodes(
   const { setups, unread, perNode } = planned;
   const reasons = [...unread].map(([node, reason]) => `${node}: ${reason}`);
   if (reasons.length > 0)
-    session.reporter.warnOnce(
+    session.reporter.warn(
       resource,
       `the Postfix configuration could not be compared on all nodes:\n${indent(reasons.join("\n"))}`,
     );
   const omissions = listOmissions(setups);
   if (omissions.length > 0)
-    session.reporter.warnOnce(
+    session.reporter.warn(
       resource,
       `these files of Postfix were not compared in full:\n${quoteOutput(session, omissions.join("\n"))}\nCheck whether Postfix is meant to use them, and compare them by hand.`,
     );
@@ -103,7 +103,7 @@ export async function warnIfNodesDiffer(session: ClusterSession, service: Servic
     () => [],
   );
   if (differences.length > 0)
-    session.reporter.warnOnce(
+    session.reporter.warn(
       resourceId,
       `the Postfix configuration differs between the nodes, so a failover would change its behavior:\n${listDifferences(session, differences)}\n` +
         `${adviseOnDifferences(differences, `Make it identical by hand, declare it with the "postfix" input, or accept it with "verifySync: false"`)}.`,

@@ -140,7 +140,7 @@ async function assertNodesCanShareSpool(
   if (isNew) await assertNoMailHidden(session, clusterNodes, resource, instance);
   const unchecked = status.nodes.filter(({ name, isRemote }) => !isRemote && !facts.some(([node]) => node === name));
   if (unchecked.length > 0)
-    session.reporter.warnOnce(
+    session.reporter.warn(
       resource,
       `could not check the ids of Postfix's user and groups on ${unchecked.map(({ name }) => name).join(", ")}: offline, or not among ` +
         `connection.hosts. Compare "id postfix" and "getent group postdrop" there with the other nodes.`,
@@ -225,7 +225,7 @@ export function assertSpoolIsEmpty(
         `${resource}: could not check whether mail is in the spool ${id}: ${forbidden.error.message} Or ${leave}`,
         forbidden.address,
       );
-    return session.reporter.warnOnce(
+    return session.reporter.warn(
       resource,
       `could not check whether mail is in the spool ${id}, because no node that answered has mounted it. Any mail stays on its device.`,
     );
@@ -233,7 +233,7 @@ export function assertSpoolIsEmpty(
   const queue = queues.found.get(node)!;
   if (countQueuedMessages(queue) === 0) return;
   if (strandedMail === "leave")
-    return session.reporter.warnOnce(
+    return session.reporter.warn(
       resource,
       `leaves mail on the present device of the spool ${id}. Postfix delivers it when that device is its spool again.`,
     );

@@ -19,14 +19,14 @@ export function warnOfDiscardedContent(
 ): void {
   const reached = nodePlans.filter(({ target }) => !pendingNodes.includes(target.node));
   const warning = describeDiscardedContent(reached, declared.wanted);
-  if (warning !== undefined) session.reporter.warnOnce(resource, warning);
+  if (warning !== undefined) session.reporter.warn(resource, warning);
 }
 
 export function warnOfSecretFiles({ session, resource }: DeclaredFiles, { nodePlans }: RolloutPlan): void {
   const written = nodePlans.flatMap(({ target, desired, plan }) =>
     desired.files.filter(({ path }) => plan.paths.includes(path)).map((file) => [target, file] as const),
   );
-  for (const text of describeSecretFiles(written)) session.reporter.warnOnce(resource, text);
+  for (const text of describeSecretFiles(written)) session.reporter.warn(resource, text);
 }
 
 /** Returns a node's differences by path. The empty path stands for an interrupted rollout. */
@@ -128,7 +128,7 @@ export function warnOfUnlistedNodes(
 ): void {
   const nodes = isFromUser ? marked : online;
   if (nodes.length === 0) return;
-  session.reporter.warnOnce(
+  session.reporter.warn(
     resource,
     `its files cannot be installed on ${nodes.join(", ")}: not among connection.hosts. Add its address, and run "pulumi up".`,
   );

@@ -44,7 +44,7 @@ export async function checkOnNodes(session: ClusterSession, observation: Observa
   await checkEarlyTakeover(session, { ...observation, cib: withoutDroppedGateMarks(session, observation.cib) }, inputs);
   await previewAddressTakeover(session, observation.cib, inputs);
   if (inputs.sticky && observation.cib.primitives.has(resourceId) && !hasStickiness(observation.cib, resourceId))
-    session.reporter.previewOnce(
+    session.reporter.preview(
       resourceId,
       "this change will give the address a stickiness of 1, so that it stays when another node returns.",
     );

@@ -67,7 +67,7 @@ export async function checkEarlyTakeover(
   if (!isEarly(address)) return;
   const isOn = isMarkedAddress(cib, resourceId);
   if (mustWait(address) && !(isOn && cib.primitives.get(resourceId)?.options.ip === address.ip))
-    session.reporter.warnOnce(
+    session.reporter.warn(
       resourceId,
       `this IPv6 address still waits for the fencing, because it cannot start while the lost node answers for it.`,
     );

@@ -8,7 +8,7 @@ export interface NewResource {
 
 export function previewTakeover({ reporter, pulumi }: ClusterSession, id: string, finding: string): void {
   if (!pulumi.previewWasShown())
-    reporter.previewOnce(
+    reporter.preview(
       id,
       `${finding}. The cluster takes it over there, and does not stop it unless a declared setting needs that.`,
     );

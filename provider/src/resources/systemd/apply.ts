@@ -52,7 +52,7 @@ async function registerUnit(
       resourceId,
       inputs.unit,
       inputs.followWrapper === true,
-      session.reporter.warnOnce,
+      session.reporter.warn,
     ));
   await (session.isShadow && !previous ? session.service.unit.checkPlanned : session.service.unit.check)(
     session,
@@ -75,7 +75,7 @@ async function registerUnit(
     );
   // A unit that goes on running needs the same reload as one that Pacemaker runs already.
   const registration = { ...registrationOf(agent, wanted, units.unit), ...(servingNode && { isRegistered: true }) };
-  const crashReport = await checkCrashReport(session, inputs, previous, registration, session.reporter.warnOnce);
+  const crashReport = await checkCrashReport(session, inputs, previous, registration, session.reporter.warn);
   const serviceOutputs = session.service.unit.readOutputs(session, [...units.starters.keys()], units.unit);
   const disableUnitHook = stopAndDisableUnitHook(session, inputs, withoutNode(units, servingNode));
   session.journal.created.recordDisabledUnit(resourceId, disableUnitHook);

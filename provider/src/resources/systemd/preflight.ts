@@ -37,7 +37,7 @@ export async function preflightUnit({
     resourceId,
     inputs.unit,
     followWrapper === true,
-    isQuiet ? ignoreWarning : session.reporter.warnOnce,
+    isQuiet ? ignoreWarning : session.reporter.warn,
   );
   if (isCreatedNext) session.journal.checks.recordUnit(resourceId, cib, units);
   await (previous ? session.service.unit.check : session.service.unit.checkPlanned)(
@@ -60,7 +60,7 @@ export async function preflightUnit({
     inputs,
     previousOfSameObject,
     registrationOf(agent, desiredPrimitive(inputs, previousOfSameObject, units), units.unit),
-    session.pulumi.previewWasShown() ? ignoreWarning : session.reporter.warnOnce,
+    session.pulumi.previewWasShown() ? ignoreWarning : session.reporter.warn,
   );
   if (!session.pulumi.previewWasShown()) describeCrashReport(crashReport);
 }

@@ -160,7 +160,7 @@ export function describeCrashReport(plan: CrashReportPlan | undefined): void {
   if (!plan) return;
   const { session, resource, unit = "" } = plan;
   const reportIfAny = (nodes: string, text: string): void => {
-    if (nodes !== "") session.reporter.previewOnce(resource, text);
+    if (nodes !== "") session.reporter.preview(resource, text);
   };
   for (const dropped of plan.dropped) {
     const nodes = formatNodesWhere(plan, (node) => node.dropped.includes(dropped));
@@ -288,7 +288,7 @@ export async function readCrashReport(session: ClusterSession, state: ServiceSta
     );
     return {};
   }
-  warnOfOtherOnFail(plan, session.reporter.warnOnce);
+  warnOfOtherOnFail(plan, session.reporter.warn);
   const drift: NonNullable<CrashReportState["drift"]> = {};
   for (const nodePlan of plan.nodes.filter(needsInstall)) {
     const { node } = nodePlan.at;
