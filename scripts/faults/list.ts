@@ -98,7 +98,7 @@ export const faults: readonly Fault[] = [
   {
     name: "unknown-outcome-rolled-back",
     harm: "After a lost connection, the work on a unit is undone although Pacemaker may already manage it.",
-    file: "provider/src/pacemaker/transaction/preCommit.ts",
+    file: "provider/src/pacemaker/transaction/plan.ts",
     text: 'kind === "unknown-outcome"',
     replacement: 'kind === "timeout"',
     tests: ["tests/resources/unitRestoration.test.ts"],
@@ -154,7 +154,7 @@ export const faults: readonly Fault[] = [
   {
     name: "half-of-the-votes-is-quorum",
     harm: "A change of the nodes is allowed with exactly half of the votes, so the cluster loses quorum and stops all services.",
-    file: "provider/src/machines/formation/plan/requiredVotes.ts",
+    file: "provider/src/machines/formation/plan/steps.ts",
     text: "Math.floor(expected / 2) + 1",
     replacement: "Math.ceil(expected / 2)",
     tests: ["tests/machines/formation/steps.test.ts"],

@@ -1,8 +1,7 @@
 /** Reduces a CIB to what it means, so that two configurations can be compared without their generated ids and spellings. */
 import { parseCib, type ConfiguredOperation } from "../../provider/src/pacemaker/model/cib";
-import { parseDuration } from "../../provider/src/pacemaker/model/duration";
+import { parseDuration, parsePrefix, normalizeRole } from "../../provider/src/pacemaker/model/values";
 import { configurationOf } from "../../provider/src/pacemaker/model/settings";
-import { parsePrefix, normalizeRole } from "../../provider/src/pacemaker/model/values";
 import { child, type XmlElement } from "../../provider/src/pacemaker/model/xml";
 import { primitiveUtilization } from "../../provider/src/pacemaker/plan/primitive";
 

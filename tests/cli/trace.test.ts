@@ -4,7 +4,7 @@ import test from "node:test";
 import { run } from "../../provider/src/cli/run";
 import type { Leg, NodeTrace, TraceEvent } from "../../provider/src/cli/trace/model";
 import { parseQuery } from "../../provider/src/cli/trace/options";
-import { deferred } from "../../provider/src/common/deferred";
+import { deferred } from "../../provider/src/common/promises";
 import { PacemakerError } from "../../provider/src/common/errors";
 import type { Exec } from "../../provider/src/ssh/exec";
 import { createPool, type Pool } from "../../provider/src/ssh/pool";

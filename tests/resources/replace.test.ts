@@ -4,7 +4,7 @@ import test, { afterEach, beforeEach, describe, mock } from "node:test";
 import assert from "node:assert/strict";
 import { holdsIn } from "../../provider/src/pacemaker/marks/holds";
 import { markDependentsDirty } from "../../provider/src/engine/changes/marks/restore";
-import { reserveBatchSlot } from "../../provider/src/pacemaker/transaction/batchSlots";
+import { reserveBatchSlot } from "../../provider/src/pacemaker/transaction/batchWindow";
 import { parseCib } from "../../provider/src/pacemaker/model/cib";
 import type { Connection } from "../../provider/src/common/connection";
 import { cibWith } from "../pacemaker/model/fixtures";

@@ -3,7 +3,7 @@ import { captureStderr } from "./captureStderr";
 import { stopsSlowly } from "./slow";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { reserveBatchSlot } from "../../provider/src/pacemaker/transaction/batchSlots";
+import { reserveBatchSlot } from "../../provider/src/pacemaker/transaction/batchWindow";
 import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
 import { sessionFor, startRun } from "../support/deployment";
 

@@ -1,10 +1,9 @@
 /** Finds the cluster connection for a CLI command, from its options or from the Pulumi stack in the current folder. */
 import type { SshConfigUse } from "./adopt/header";
-import type { Connection } from "../common/connection";
+import { hasTooManyJumpHosts, tooManyJumpHosts, type Connection } from "../common/connection";
 import type { ClusterRef } from "../pacemaker/model/identity";
 import { guessFromStates } from "../engine/session/sameCluster";
 import { connectionSchema } from "../ssh/connectionSchema";
-import { hasTooManyJumpHosts, tooManyJumpHosts } from "../common/jumpHostLimit";
 import { schemaFailures } from "../engine/lifecycle/schema";
 import type { ClusterRecord } from "../machines/formation/plan/spec";
 import { quoteArgv } from "../common/quote";

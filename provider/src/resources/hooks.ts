@@ -2,7 +2,7 @@
 import type { StartedResources } from "../engine/waits/start";
 import type { ClusterSession } from "../engine/session/clusterSession";
 import type { Verify } from "../engine/sdk/args";
-import type { Observation } from "../pacemaker/cib/observation";
+import type { Observation } from "../pacemaker/cib/cibReader";
 import type { Cib } from "../pacemaker/model/cib";
 import type { ClusterStatus } from "../pacemaker/model/status";
 import type { ClusterNode } from "../pacemaker/nodes/clusterNode";

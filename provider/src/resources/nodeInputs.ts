@@ -3,7 +3,7 @@ import { holdsUnknown } from "../engine/lifecycle/schema";
 import type { Properties } from "../engine/manifest/inputs";
 import type { NodeInputs } from "../engine/manifest/typeFacts";
 import { type XmlElement, children } from "../pacemaker/model/xml";
-import { formatRule } from "../pacemaker/model/ruleText";
+import { formatRule } from "../pacemaker/model/ruleLanguage";
 import { nodesInRule, nodesInDelays, nodesInFenceOptions } from "../pacemaker/model/nodeNames";
 import type { DefaultsScope } from "../pacemaker/pcs/commands";
 import { findDefaultsSet } from "../pacemaker/plan/defaults";

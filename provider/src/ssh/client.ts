@@ -8,7 +8,7 @@ import { createLoginSteps, type SshCredentials, type LoginRecord } from "./ident
 import { createPasswordGuard, type PasswordGuard } from "./passwords";
 import type { HostKeyVerifier } from "./trust";
 import type { Duplex } from "node:stream";
-import { withTimeoutFallback } from "../common/deferred";
+import { withTimeoutFallback } from "../common/promises";
 
 /** The byte stream that carries an ssh connection. It keeps the process alive until `unref` is called. */
 export interface Wire {

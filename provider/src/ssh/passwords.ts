@@ -1,5 +1,5 @@
 /** Keeps a wrong password from being sent to several hosts, which could lock the account. */
-import { deferred, withTimeoutFallback, type Deferred } from "../common/deferred";
+import { deferred, withTimeoutFallback, type Deferred } from "../common/promises";
 
 /**
  * Tracks whether one user's password has been accepted or refused, across all hosts of a connection. The hosts often

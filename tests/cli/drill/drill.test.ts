@@ -5,7 +5,7 @@ import { findOutages, findServedIntervals, type ClientProbe } from "../../../pro
 import { parseFailoverLog, computeFailoverPhases } from "../../../provider/src/cli/drill/phases";
 import { drillReportToJson, formatDrillReport, type DrillReport } from "../../../provider/src/cli/drill/report";
 import { formatDrillSvg } from "../../../provider/src/cli/drill/svg";
-import { parseSimulatedOutcome } from "../../../provider/src/pacemaker/model/simulatedStatus";
+import { parseSimulatedOutcome } from "../../../provider/src/pacemaker/model/simulation";
 
 /** As two nodes of Pacemaker 2.1.5 have logged a standby. */
 const journal = `1795713115.361405 node-03 pacemaker-controld[65]:  notice: State transition S_IDLE -> S_POLICY_ENGINE

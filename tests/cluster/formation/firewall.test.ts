@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { execOnNode, type Lab } from "../../../lab";
 import { closeRule, inspectFirewall, openRule, shareRule } from "../../../provider/src/machines/setup/firewall";
 import { isListed, rulesFor } from "../../../provider/src/machines/model/firewall";
-import { findMissingRules } from "../../../provider/src/machines/replicatedDisk/replicationPort";
+import { findMissingRules } from "../../../provider/src/machines/replicatedDisk/apply";
 import type { Host } from "../../../provider/src/ssh/exec";
 import { freshMachines, onEveryNode, oneSuite, succeeded } from "../../../harness/cluster";
 import { installFirewall } from "./firewallPackages";

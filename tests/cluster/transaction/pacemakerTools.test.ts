@@ -8,11 +8,14 @@ import {
   parseSchedulerOutput,
   markNodesLost,
 } from "../../../provider/src/engine/preview/shadow/scheduler";
-import { extendStagingScript, buildStagingScript } from "../../../provider/src/pacemaker/transaction/stage";
-import { parseStagingOutput } from "../../../provider/src/pacemaker/transaction/stagingOutput";
+import {
+  extendStagingScript,
+  buildStagingScript,
+  parseStagingOutput,
+} from "../../../provider/src/pacemaker/transaction/stage";
 import { parseCib } from "../../../provider/src/pacemaker/model/cib";
-import { sectionsRelevantToDiff } from "../../../provider/src/pacemaker/model/diffScope";
-import { parseSimulatedActions } from "../../../provider/src/pacemaker/model/simulatedActions";
+import { sectionsRelevantToDiff } from "../../../provider/src/pacemaker/model/patch";
+import { parseSimulatedActions } from "../../../provider/src/pacemaker/model/simulation";
 import { parseStatus } from "../../../provider/src/pacemaker/model/status";
 import { descendants, parseXml } from "../../../provider/src/pacemaker/model/xml";
 import { removeClusterMarks, setProperties, writeClusterMarks } from "../../../provider/src/pacemaker/pcs/commands";

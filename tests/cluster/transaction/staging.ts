@@ -1,8 +1,11 @@
 /** Staging on a real node, and by which way the node's pcs was called. */
 import { randomBytes } from "node:crypto";
 import { execOnNode, type Lab } from "../../../lab";
-import { buildStagingScript } from "../../../provider/src/pacemaker/transaction/stage";
-import { parseStagingOutput, type StagingResult } from "../../../provider/src/pacemaker/transaction/stagingOutput";
+import {
+  buildStagingScript,
+  parseStagingOutput,
+  type StagingResult,
+} from "../../../provider/src/pacemaker/transaction/stage";
 import type { PcsCommand } from "../../../provider/src/pacemaker/pcs/commands";
 
 /**

@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import test, { type TestContext } from "node:test";
-import { deferred } from "../../../provider/src/common/deferred";
+import { deferred } from "../../../provider/src/common/promises";
 import { contentDigest, type DesiredFile } from "../../../provider/src/pacemaker/model/files";
 import { filesLifecycle, type DeclaredFiles } from "../../../provider/src/resources/files/lifecycle";
 import { startRun } from "../../support/deployment";

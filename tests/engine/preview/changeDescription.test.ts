@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { describeTransitionDiff } from "../../../provider/src/engine/preview/transitionDiff";
 import { findPostfixMoves } from "../../../provider/src/mail/queues/moveWarnings";
 import { parseCib } from "../../../provider/src/pacemaker/model/cib";
-import { parseSimulatedActions } from "../../../provider/src/pacemaker/model/simulatedActions";
+import { parseSimulatedActions } from "../../../provider/src/pacemaker/model/simulation";
 import { cibWith } from "../../pacemaker/model/fixtures";
 import { joinWithAnd } from "../../../provider/src/inspect/diagnosis/causes/evidence";
 

@@ -9,8 +9,8 @@ import {
 import type { Effect } from "../../../provider/src/engine/preview/effects";
 import type { ShadowCluster } from "../../../provider/src/engine/preview/shadow/cluster";
 import { parsePlacement } from "../../../provider/src/pacemaker/model/placement";
-import { infinityScore } from "../../../provider/src/pacemaker/model/score";
-import type { SimulatedStatus } from "../../../provider/src/pacemaker/model/simulatedStatus";
+import { infinityScore } from "../../../provider/src/pacemaker/model/values";
+import type { SimulatedStatus } from "../../../provider/src/pacemaker/model/simulation";
 import { sessionFor } from "../../support/deployment";
 
 const beside = (id: string, rsc: string, withRsc: string, score = "INFINITY") =>

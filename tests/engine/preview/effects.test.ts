@@ -7,7 +7,7 @@ import {
   exceedsLimit,
   formatEffect,
 } from "../../../provider/src/engine/preview/effects";
-import type { SimulatedAction } from "../../../provider/src/pacemaker/model/simulatedActions";
+import type { SimulatedAction } from "../../../provider/src/pacemaker/model/simulation";
 import type { ResourceStatus } from "../../../provider/src/pacemaker/model/status";
 
 const resources = (places: Record<string, string[]>) =>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { ClusterNode } from "../../../provider/src/pacemaker/nodes/clusterNode";
-import type { Observation } from "../../../provider/src/pacemaker/cib/observation";
+import type { Observation } from "../../../provider/src/pacemaker/cib/cibReader";
 import { assertValidClusterProperties } from "../../../provider/src/inspect/preflight/properties";
 import { parseCib } from "../../../provider/src/pacemaker/model/cib";
 import { cibWith } from "../../pacemaker/model/fixtures";

@@ -8,7 +8,7 @@ import {
   parseSchedulerOutput,
   withoutFailures,
 } from "../../../provider/src/engine/preview/shadow/scheduler";
-import { dropOrphanHistory } from "../../../provider/src/pacemaker/model/resourceHistory";
+import { dropOrphanHistory } from "../../../provider/src/pacemaker/model/history";
 import { runScript } from "../../pacemaker/transaction/stubShell";
 import type { ClusterStatus } from "../../../provider/src/pacemaker/model/status";
 import { stopCommandsForEndedUnits, rewriteSystemctlShow } from "../../../provider/src/engine/preview/shadow/systemd";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { CreatingChange } from "../../../provider/src/pacemaker/transaction/writer";
-import { deferred } from "../../../provider/src/common/deferred";
+import { deferred } from "../../../provider/src/common/promises";
 import { parseCib } from "../../../provider/src/pacemaker/model/cib";
 import type { ClusterStatus } from "../../../provider/src/pacemaker/model/status";
 import { RunJournal } from "../../../provider/src/engine/session/journal/runJournal";

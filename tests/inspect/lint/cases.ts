@@ -1,6 +1,5 @@
 /** For each rule: clusters in which it finds something, with what that is about, and what ends it; and some that only look like it. */
-import type { HostReport } from "../../../provider/src/pacemaker/model/hostReport";
-import { joinReports, type JointView } from "../../../provider/src/pacemaker/model/jointView";
+import { joinReports, type HostReport, type JointView } from "../../../provider/src/pacemaker/model/jointView";
 import { parseStatus } from "../../../provider/src/pacemaker/model/status";
 import { statusXml } from "../onCall/fakeHosts";
 import { fencingCases } from "./fencingCases";

@@ -14,7 +14,7 @@ import { judge } from "../../../provider/src/cli/explain/check";
 import { findFailovers } from "../../../provider/src/cli/status/failovers";
 import { parseInspection, type ClusterInspection } from "../../../provider/src/inspect/diagnosis/inspectCluster";
 import { diagnoseNetwork } from "../../../provider/src/mail/diagnosis/network";
-import { parseSchedulerSnapshot } from "../../../provider/src/pacemaker/model/simulatedActions";
+import { parseSchedulerSnapshot } from "../../../provider/src/pacemaker/model/simulation";
 import { parseStatus } from "../../../provider/src/pacemaker/model/status";
 import type { QueueStatus } from "../../../provider/src/mail/queues/model/queues";
 import { findSmtpTargets } from "../../../provider/src/mail/intake/intake";

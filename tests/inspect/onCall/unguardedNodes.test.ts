@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { explainResources, requestedPrimitives } from "../../../provider/src/cli/explain/answer";
 import { judge } from "../../../provider/src/cli/explain/check";
-import { withNodesInStandby } from "../../../provider/src/pacemaker/model/hypotheticalCluster";
+import { withNodesInStandby } from "../../../provider/src/pacemaker/model/hypothetical";
 import { parsePlacement } from "../../../provider/src/pacemaker/model/placement";
 import { explainAsJson, nightOn } from "./situations";
 

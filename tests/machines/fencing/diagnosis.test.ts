@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { diagnoseFencing } from "../../../provider/src/inspect/diagnosis/fencing";
-import { parseSimulatedStatus } from "../../../provider/src/pacemaker/model/simulatedStatus";
+import { parseSimulatedStatus } from "../../../provider/src/pacemaker/model/simulation";
 import { parseStatus } from "../../../provider/src/pacemaker/model/status";
 import { bans, device, evidence, levels, primitive, type Given } from "../../inspect/lint/given";
 

@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { diagnoseLastNodes } from "../../../provider/src/inspect/diagnosis/fencing";
-import type { HostReport } from "../../../provider/src/pacemaker/model/hostReport";
-import { joinReports } from "../../../provider/src/pacemaker/model/jointView";
+import { joinReports, type HostReport } from "../../../provider/src/pacemaker/model/jointView";
 import { parseStatus } from "../../../provider/src/pacemaker/model/status";
 import { statusXml } from "../../inspect/onCall/fakeHosts";
 

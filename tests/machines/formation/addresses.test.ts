@@ -9,7 +9,7 @@ import { convergeCluster, type UnfinishedClusterError } from "../../../provider/
 import { prepareChange } from "../../../provider/src/machines/formation/prepare";
 import { refreshCluster } from "../../../provider/src/machines/formation/refresh";
 import { surveyCluster, type ClusterRequest } from "../../../provider/src/machines/formation/survey";
-import { toOutputs } from "../../../provider/src/machines/cluster/state";
+import { toOutputs } from "../../../provider/src/machines/cluster/handlers";
 import { handlersOf } from "../../support/deployment";
 
 const next = (number: number): string => `198.51.100.1${number}`;

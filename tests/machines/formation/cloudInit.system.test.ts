@@ -1,7 +1,7 @@
 /** Surveys machines that have a stub of cloud-init. */
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { waitForCloudInit } from "../../../provider/src/machines/setup/cloudInit";
+import { waitForCloudInit } from "../../../provider/src/machines/setup/scripts";
 import { isDownError } from "../../../provider/src/pacemaker/nodes/reach";
 import { PacemakerError } from "../../../provider/src/common/errors";
 import { Reporter } from "../../../provider/src/common/reporter";

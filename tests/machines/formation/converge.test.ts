@@ -8,7 +8,7 @@ import { convergeCluster, type UnfinishedClusterError } from "../../../provider/
 import { findDrift } from "../../../provider/src/machines/formation/drift";
 import { prepareChange } from "../../../provider/src/machines/formation/prepare";
 import { surveyCluster, type ClusterRequest } from "../../../provider/src/machines/formation/survey";
-import { recordOf, toOutputs } from "../../../provider/src/machines/cluster/state";
+import { recordOf, toOutputs } from "../../../provider/src/machines/cluster/handlers";
 
 const unstartable = { auto_tie_breaker: true, last_man_standing: true };
 const withUnstartable = (conf: CorosyncConf) =>

@@ -10,9 +10,8 @@ import { prepareChange } from "../../../provider/src/machines/formation/prepare"
 import { refreshCluster } from "../../../provider/src/machines/formation/refresh";
 import { describeSafeguards, portsClosedByRules } from "../../../provider/src/machines/formation/safeguards";
 import { surveyCluster, type ClusterRequest } from "../../../provider/src/machines/formation/survey";
-import { cluster as clusterType } from "../../../provider/src/machines/cluster/handlers";
+import { cluster as clusterType, toOutputs } from "../../../provider/src/machines/cluster/handlers";
 import { clusterSchema } from "../../../provider/src/machines/cluster/schema";
-import { toOutputs } from "../../../provider/src/machines/cluster/state";
 import { resourcesOf } from "../../cluster/life/golden";
 
 type Formed = ReturnType<typeof formedCluster>;

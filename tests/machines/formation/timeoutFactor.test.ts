@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Connection } from "../../../provider/src/common/connection";
 import type { ClusterRecord } from "../../../provider/src/machines/formation/plan/spec";
-import { specOf, toOutputs } from "../../../provider/src/machines/cluster/state";
+import { specOf, toOutputs } from "../../../provider/src/machines/cluster/handlers";
 
 const outputsOf = (connection: Connection) =>
   toOutputs(specOf({ connection }), { trustedKeys: {}, membershipId: "1" } as ClusterRecord);

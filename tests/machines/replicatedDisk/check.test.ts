@@ -7,7 +7,7 @@ import { judge } from "../../../provider/src/cli/explain/check";
 import type { MailDiagnostic } from "../../../provider/src/mail/diagnosis/diagnostic";
 import { diagnoseOutdatedNodes } from "../../../provider/src/mail/diagnosis/outdatedNodes";
 import { diagnoseReplicas } from "../../../provider/src/mail/diagnosis/spool";
-import { splitBrainRemedy } from "../../../provider/src/pacemaker/model/drbd/remedies";
+import { splitBrainRemedy } from "../../../provider/src/pacemaker/model/drbd/config";
 import { toReplication } from "../../../provider/src/mail/spool/replicas";
 import { nightOn } from "../../inspect/onCall/situations";
 import { generationLine, generations, procLines } from "./support";

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
 import { eventually } from "../../../harness/cluster/wait";
-import { fenceHandlerText } from "../../../provider/src/machines/replicatedDisk/replica";
+import { fenceHandlerText } from "../../../provider/src/machines/replicatedDisk/apply";
 import { contentOf, diskMark, parseReplicaFacts } from "../../../provider/src/pacemaker/model/drbd/facts";
 import { procLines, superblock } from "./support";
 

@@ -7,7 +7,7 @@ import { secrecyOf } from "../../../provider/src/common/secrecy";
 import { printable } from "../../../provider/src/common/toolOutput";
 import { isUnannounced } from "../../../provider/src/pacemaker/model/addresses";
 import { parseCib } from "../../../provider/src/pacemaker/model/cib";
-import { hasOneCopy, parseReplicaState } from "../../../provider/src/pacemaker/model/drbd/state";
+import { hasOneCopy, parseReplicaState } from "../../../provider/src/pacemaker/model/drbd/facts";
 import { standingOf } from "../../../provider/src/pacemaker/model/healthCheck";
 import { parseStatus } from "../../../provider/src/pacemaker/model/status";
 import { patienceSeconds } from "../../../provider/src/mail/intake/model/delivery";

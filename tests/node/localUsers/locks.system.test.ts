@@ -5,7 +5,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { fenceHandlerText } from "../../../provider/src/machines/replicatedDisk/replica";
+import { fenceHandlerText } from "../../../provider/src/machines/replicatedDisk/apply";
 import { machineScript } from "../../../provider/src/machines/setup/scripts";
 import { endFaultScript } from "../../../provider/src/cli/drill/fault";
 import { spoolNodeFiles } from "../../../provider/src/mail/spool/model/nodeFiles";

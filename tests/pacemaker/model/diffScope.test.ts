@@ -1,7 +1,7 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import type { Cib } from "../../../provider/src/pacemaker/model/cib";
-import { sectionsRelevantToDiff } from "../../../provider/src/pacemaker/model/diffScope";
+import { sectionsRelevantToDiff } from "../../../provider/src/pacemaker/model/patch";
 
 const diffOf = (...changes: string[]) => `<diff format="2">${changes.join("")}</diff>\n`;
 const scope = (sections: string, diff: string) =>

@@ -1,7 +1,7 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { parseDuration, sameDuration } from "../../../provider/src/pacemaker/model/duration";
+import { parseDuration, sameDuration } from "../../../provider/src/pacemaker/model/values";
 
 const table: [text: string, milliseconds: number | undefined][] = [
   ["0", 0],

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { describeOtherManagers, findTakeoverProblem } from "../../../provider/src/pacemaker/model/heldAddresses";
-import { parseNodeNetwork } from "../../../provider/src/pacemaker/model/reservedAddresses";
+import {
+  describeOtherManagers,
+  findTakeoverProblem,
+  parseNodeNetwork,
+} from "../../../provider/src/pacemaker/model/reservedAddresses";
 
 const ip = "192.0.2.25";
 

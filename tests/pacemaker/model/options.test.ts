@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { sameOption } from "../../../provider/src/pacemaker/model/options";
+import { sameOption } from "../../../provider/src/pacemaker/model/values";
 
 const cases: [agent: string, name: string, found: string, declared: string, isSame: boolean][] = [
   ["stonith:fence_apc", "pcmk_reboot_timeout", "60", "1min", true],

@@ -1,7 +1,7 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { evaluateRule } from "../../../provider/src/pacemaker/model/rule";
-import { formatRule } from "../../../provider/src/pacemaker/model/ruleText";
+import { formatRule } from "../../../provider/src/pacemaker/model/ruleLanguage";
 import type { NodeFacts } from "../../../provider/src/pacemaker/model/placement";
 import { parseXml } from "../../../provider/src/pacemaker/model/xml";
 

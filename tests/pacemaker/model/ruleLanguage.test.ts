@@ -1,7 +1,6 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { parseRule, sameRule, withRuleIds } from "../../../provider/src/pacemaker/model/ruleLanguage";
-import { formatRule } from "../../../provider/src/pacemaker/model/ruleText";
+import { parseRule, sameRule, withRuleIds, formatRule } from "../../../provider/src/pacemaker/model/ruleLanguage";
 import { parseXml, renderXml } from "../../../provider/src/pacemaker/model/xml";
 
 /** What pcs 0.12.0 makes of each, its ids included. */

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { parseRule } from "../../../provider/src/pacemaker/model/ruleLanguage";
+import { parseRule, formatRule } from "../../../provider/src/pacemaker/model/ruleLanguage";
 import { validateRuleValues } from "../../../provider/src/pacemaker/model/ruleMistakes";
-import { formatRule } from "../../../provider/src/pacemaker/model/ruleText";
 import { invalidRules, misreadDates, validRules } from "./ruleCases";
 
 describe("validateRuleValues", () => {

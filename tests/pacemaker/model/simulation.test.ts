@@ -1,6 +1,6 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { parseSchedulerSnapshot, parseSimulatedActions } from "../../../provider/src/pacemaker/model/simulatedActions";
+import { parseSchedulerSnapshot, parseSimulatedActions } from "../../../provider/src/pacemaker/model/simulation";
 import { hasOperationInProgress } from "../../../provider/src/pacemaker/model/status";
 import { fixture, suites } from "./fixtures";
 

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
-import { explainSurvivorQuorumLoss } from "../../../provider/src/pacemaker/model/survivorVotes";
-import { parseVotes } from "../../../provider/src/pacemaker/model/votes";
+import { explainSurvivorQuorumLoss, parseVotes } from "../../../provider/src/pacemaker/model/votes";
 import { quorumtoolOn, type Membership } from "../../support/quorumtool";
 
 const votesOf = (membership: Membership) =>

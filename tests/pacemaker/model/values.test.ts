@@ -1,7 +1,6 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { parseDuration } from "../../../provider/src/pacemaker/model/duration";
-import { parsePrefix, sameValue } from "../../../provider/src/pacemaker/model/values";
+import { parseDuration, parsePrefix, sameValue } from "../../../provider/src/pacemaker/model/values";
 
 describe("values that mean the same", () => {
   const same: [name: string, found: string, declared: string][] = [

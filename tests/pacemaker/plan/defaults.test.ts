@@ -1,7 +1,7 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../../provider/src/pacemaker/model/cib";
-import { sameRuleText, formatRule } from "../../../provider/src/pacemaker/model/ruleText";
+import { sameRuleText, formatRule } from "../../../provider/src/pacemaker/model/ruleLanguage";
 import { parseXml } from "../../../provider/src/pacemaker/model/xml";
 import {
   originalDefaultValues,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { nextAdminEpoch } from "../../../provider/src/pacemaker/transaction/adminEpoch";
+import { nextAdminEpoch } from "../../../provider/src/pacemaker/transaction/push";
 import { parseCib } from "../../../provider/src/pacemaker/model/cib";
 import { cibWith } from "../model/fixtures";
 

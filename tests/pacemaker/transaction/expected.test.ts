@@ -2,13 +2,16 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
-import { recordChangeStart, expectChange } from "../../../provider/src/pacemaker/transaction/batchWindow";
-import { reserveBatchSlot } from "../../../provider/src/pacemaker/transaction/batchSlots";
+import {
+  recordChangeStart,
+  expectChange,
+  reserveBatchSlot,
+} from "../../../provider/src/pacemaker/transaction/batchWindow";
 import { trackMemberCheck } from "../../../provider/src/pacemaker/transaction/changes";
 import type { BatchSlot } from "../../../provider/src/pacemaker/transaction/plan";
 import { warmUpPcsRunner } from "../../../provider/src/pacemaker/transaction/stageOnNode";
 import { transact } from "../../../provider/src/pacemaker/transaction/transact";
-import { deferred } from "../../../provider/src/common/deferred";
+import { deferred } from "../../../provider/src/common/promises";
 import { FakeCluster } from "./fakeCluster";
 import { sessionFor } from "../../support/deployment";
 import { shiftClock } from "../../support/clock";

@@ -15,8 +15,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
-import { buildStagingScript } from "../../../provider/src/pacemaker/transaction/stage";
-import { parseStagingOutput } from "../../../provider/src/pacemaker/transaction/stagingOutput";
+import { buildStagingScript, parseStagingOutput } from "../../../provider/src/pacemaker/transaction/stage";
 import { addConstraint, withSecrets, type PcsCommand } from "../../../provider/src/pacemaker/pcs/commands";
 import { fixture, suites } from "../model/fixtures";
 import { runScript } from "./stubShell";

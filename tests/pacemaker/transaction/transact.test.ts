@@ -1,8 +1,8 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Observation } from "../../../provider/src/pacemaker/cib/observation";
-import { reserveBatchSlot } from "../../../provider/src/pacemaker/transaction/batchSlots";
+import type { Observation } from "../../../provider/src/pacemaker/cib/cibReader";
+import { reserveBatchSlot } from "../../../provider/src/pacemaker/transaction/batchWindow";
 import type { Plan } from "../../../provider/src/pacemaker/transaction/plan";
 import { waitForPush } from "../../../provider/src/pacemaker/transaction/push";
 import { transact } from "../../../provider/src/pacemaker/transaction/transact";

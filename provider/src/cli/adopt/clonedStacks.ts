@@ -28,7 +28,7 @@ import { fitDeclaration } from "./fit";
 import type { AgentActions } from "./operations";
 import { describeUndeclaredParts } from "./parts";
 import { asAddressOrService, convertPrimitive, metaOfMember, withoutOperatorMeta } from "./resources";
-import { toTypedValues } from "../../pacemaker/model/typedValues";
+import { toTypedValues } from "../../pacemaker/model/values";
 import { findPostfixStacks } from "../../mail/model/stacks";
 import { trailingServices } from "./stack";
 

@@ -1,8 +1,8 @@
 /** Converts the constraints in a CIB to declarations. */
 import type { Cib, Constraint } from "../../pacemaker/model/cib";
 import { asTemporaryConstraint, isCurrentFilesRule } from "../../pacemaker/model/constraints";
-import { parseBoolean, type Values } from "../../pacemaker/model/values";
-import { formatRule } from "../../pacemaker/model/ruleText";
+import { parseBoolean, toTypedValue, type Values } from "../../pacemaker/model/values";
+import { formatRule } from "../../pacemaker/model/ruleLanguage";
 import { child, children } from "../../pacemaker/model/xml";
 import {
   constraintDifferences,
@@ -14,7 +14,6 @@ import {
 import { constraintInputs, declaredConstraint, setInputs } from "../../resources/constraints/inputs";
 import { isDeclaration, type ConvertedObject, type Inputs } from "./declaration";
 import { fitDeclaration } from "./fit";
-import { toTypedValue } from "../../pacemaker/model/typedValues";
 
 export function constraintDeclarations(cib: Cib): ConvertedObject[] {
   return cib.constraints.filter(({ id }) => !isCurrentFilesRule(id)).map(convertConstraint);

@@ -1,6 +1,6 @@
 /** The types that describe how `adopt` declares the objects of a CIB in a program, and helpers for their inputs. */
 
-import { isPcsDuration, parseDuration } from "../../pacemaker/model/duration";
+import { isPcsDuration, parseDuration } from "../../pacemaker/model/values";
 
 /**
  * The inputs of a resource as plain values, the way its handlers receive them, without `connection` and `resourceId`.

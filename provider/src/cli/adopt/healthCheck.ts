@@ -8,8 +8,10 @@ import {
   packageAgent,
   healthCheckDefaults,
   healthCheckPreference,
+  healthCheckOperations,
+  keepsGateAtLevel,
+  testsAtLevel,
 } from "../../pacemaker/model/healthCheck";
-import { healthCheckOperations, keepsGateAtLevel, testsAtLevel } from "../../pacemaker/model/healthCheckOperations";
 import type { Lookup } from "../../pacemaker/model/lookup";
 import { hotStandbyCloneId } from "../../pacemaker/model/hotStandby";
 import { findAgentObjects } from "./agentObjects";

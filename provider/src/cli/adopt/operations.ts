@@ -3,7 +3,7 @@
  * itself, so the program declares only those that differ.
  */
 import type { Cib, ConfiguredOperation, Primitive } from "../../pacemaker/model/cib";
-import { parseDuration, sameDuration } from "../../pacemaker/model/duration";
+import { parseDuration, sameDuration, toTypedValues } from "../../pacemaker/model/values";
 import { isPackageAgent } from "../../pacemaker/model/healthCheck";
 import type { AgentAction } from "../../pacemaker/model/metadata";
 import { configurationOf } from "../../pacemaker/model/settings";
@@ -24,7 +24,6 @@ import {
 } from "../../pacemaker/plan/monitors";
 import { durationWithUnit, type Inputs } from "./declaration";
 import { describeOperationSets } from "./parts";
-import { toTypedValues } from "../../pacemaker/model/typedValues";
 
 /** The actions in the metadata of each agent, keyed by the agent's name as pcs spells it. */
 export type AgentActions = ReadonlyMap<string, readonly AgentAction[]>;

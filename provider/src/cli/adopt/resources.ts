@@ -3,7 +3,7 @@ import { isMarkedAddress } from "../../pacemaker/marks/earlyTakeover";
 import { detectsDuplicate, quorumOnly } from "../../pacemaker/model/earlyTakeover";
 import type { Cib, Clone, Group, Primitive } from "../../pacemaker/model/cib";
 import { configurationOf } from "../../pacemaker/model/settings";
-import { parseBoolean, parsePrefix } from "../../pacemaker/model/values";
+import { parseBoolean, parsePrefix, toTypedValue, toTypedValues } from "../../pacemaker/model/values";
 import { child, type XmlElement } from "../../pacemaker/model/xml";
 import { shortAgentName, shortUnitName } from "../../pacemaker/model/unit";
 import { primitiveUtilization } from "../../pacemaker/plan/primitive";
@@ -13,7 +13,6 @@ import { fitDeclaration } from "./fit";
 import { convertOperations, convertMonitorAndTimeouts, type AgentActions } from "./operations";
 import { hasMarkedStickiness } from "../../pacemaker/marks/stickiness";
 import { stickiness } from "../../pacemaker/model/markNames";
-import { toTypedValue, toTypedValues } from "../../pacemaker/model/typedValues";
 
 /** Meta attributes that operators set temporarily. A program never declares them. */
 const operatorMetaAttributes = ["target-role", "is-managed", "maintenance"];

@@ -24,7 +24,7 @@ import {
 } from "./parts";
 import { omit, type ConvertedObject, type Undeclared } from "./declaration";
 import { fitDeclaration } from "./fit";
-import { toTypedValue, toTypedValues } from "../../pacemaker/model/typedValues";
+import { toTypedValue, toTypedValues } from "../../pacemaker/model/values";
 import { gateDefaultsPrefix } from "../../pacemaker/marks/gate";
 import { gateMetaDefault } from "../../pacemaker/model/gate";
 import { isOutdatedAttribute } from "../../pacemaker/marks/outdated";

@@ -1,9 +1,8 @@
 /** Takes a drill from its fault through the failover to the recovery of the cluster. */
-import type { ClusterReader } from "../../pacemaker/cib/cibReader";
+import type { ClusterReader, Observation } from "../../pacemaker/cib/cibReader";
 import { cleanUpResource } from "../../pacemaker/cib/cleanUp";
 import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
 import { deprioritizeNode, withNodeFailover } from "../../pacemaker/nodes/nodeSet";
-import type { Observation } from "../../pacemaker/cib/observation";
 import { PacemakerError } from "../../common/errors";
 import { scaleLimit } from "../../common/timeoutFactor";
 import type { Cib } from "../../pacemaker/model/cib";

@@ -1,14 +1,13 @@
 /** The drill "fence": has Pacemaker fence a node, and shows by the boot ids which machines have restarted. */
-import type { ClusterReader } from "../../pacemaker/cib/cibReader";
+import type { ClusterReader, Observation } from "../../pacemaker/cib/cibReader";
 import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
 import { deprioritizeNode } from "../../pacemaker/nodes/nodeSet";
-import type { Observation } from "../../pacemaker/cib/observation";
 import { PacemakerError } from "../../common/errors";
 import { poll } from "../../common/poll";
 import { quoteOutput } from "../../common/toolOutput";
 import { fencingNodesOf } from "../../inspect/fencing/agents";
 import type { Cib } from "../../pacemaker/model/cib";
-import { parseDuration } from "../../pacemaker/model/duration";
+import { parseDuration } from "../../pacemaker/model/values";
 import { parsePlacement } from "../../pacemaker/model/placement";
 import { findProperty } from "../../pacemaker/model/propertyNames";
 import { findNode } from "../../mail/queues/queues";

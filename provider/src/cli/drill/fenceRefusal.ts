@@ -1,8 +1,7 @@
 /** Finds the reason to refuse the drill "fence", by following the choices that Pacemaker's fencer would make. */
-import type { ClusterReader } from "../../pacemaker/cib/cibReader";
+import type { ClusterReader, Observation } from "../../pacemaker/cib/cibReader";
 import { crmResource } from "../../pacemaker/cib/cleanUp";
 import { parseToolOutput, runClusterCommand } from "../../pacemaker/nodes/nodeSet";
-import type { Observation } from "../../pacemaker/cib/observation";
 import { describeDevices, fencingNodesOf } from "../../inspect/fencing/agents";
 import { describeFailure, faultsOf, tryDevice } from "../../inspect/fencing/trial";
 import { describeSharedMachine, findSharedMachines, type DescribedDevice } from "../../pacemaker/model/fenceAgent";

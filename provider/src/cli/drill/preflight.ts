@@ -1,19 +1,18 @@
 /** The preflight checks that decide whether a drill is safe to run. */
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import { hangDetectionMs, isServiceFault, refusedDrill, type DrillKind } from "./report";
 import { isFencingDevice, type Cib } from "../../pacemaker/model/cib";
 import { isGated, type JointView } from "../../pacemaker/model/jointView";
 import { isTrue, parsePlacement } from "../../pacemaker/model/placement";
 import { configurationOf, parseSettingSet } from "../../pacemaker/model/settings";
-import { parseSimulatedOutcome } from "../../pacemaker/model/simulatedStatus";
+import { parseSimulatedOutcome } from "../../pacemaker/model/simulation";
 import { child, children } from "../../pacemaker/model/xml";
 import { parseToolOutput, runClusterCommand } from "../../pacemaker/nodes/nodeSet";
 import { findOperatorHold } from "../../inspect/diagnosis/explain";
 import type { DrillTarget } from "./target";
 import { simulateCommand, crmSimulatePath } from "../../pacemaker/cib/simulate";
 import type { ClusterStatus } from "../../pacemaker/model/status";
-import { explainSurvivorQuorumLoss } from "../../pacemaker/model/survivorVotes";
-import type { Votes } from "../../pacemaker/model/votes";
+import { explainSurvivorQuorumLoss, type Votes } from "../../pacemaker/model/votes";
 
 interface DrillRequest {
   readonly kind: DrillKind;

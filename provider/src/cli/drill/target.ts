@@ -1,15 +1,14 @@
 /** Finds the target of a drill in the CIB: the address, its service and health check, and the node that runs them. */
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation, ClusterReader } from "../../pacemaker/cib/cibReader";
 import { PacemakerError } from "../../common/errors";
 import type { HangDetectionSettings } from "./report";
 import type { Primitive } from "../../pacemaker/model/cib";
-import { parseDuration } from "../../pacemaker/model/duration";
+import { parseDuration } from "../../pacemaker/model/values";
 import { healthCheckDefaults, healthCheckOf } from "../../pacemaker/model/healthCheck";
 import { isFalse } from "../../pacemaker/model/placement";
 import { findHotStandby } from "../../pacemaker/model/hotStandby";
 import { findOperation } from "../../pacemaker/plan/operations";
 import { postfixInstanceOfUnit } from "../../mail/model/instance";
-import type { ClusterReader } from "../../pacemaker/cib/cibReader";
 import { findMonitor } from "../../pacemaker/plan/monitors";
 import { observeAnySide } from "../../inspect/diagnosis/observeAnySide";
 import { findSystemdUnitName } from "../../pacemaker/model/unit";

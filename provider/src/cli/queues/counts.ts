@@ -1,7 +1,7 @@
 /** `queues`: counts the messages in the queue of each node. */
 import { observeShared } from "../../pacemaker/cib/cibReader";
 import type { Connection } from "../../common/connection";
-import { withTimeoutFallback } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/promises";
 import { describeAge, countQueuedMessages, toQueueCounts } from "../../mail/queues/model/queues";
 import { describeSpool, locateSpool, type SpoolLocation } from "../../mail/spool/model/locate";
 import { readQueues, type Queues } from "../../mail/queues/queues";

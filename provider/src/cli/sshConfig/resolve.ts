@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { execFile } from "node:child_process";
-import { maxJumpHosts } from "../../common/jumpHostLimit";
+import { maxJumpHosts } from "../../common/connection";
 import { UsageError } from "../usage";
 import { groupEntries } from "../../common/groups";
 

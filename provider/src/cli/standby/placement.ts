@@ -5,8 +5,8 @@ import { simulate } from "../../pacemaker/cib/simulate";
 import { diagnoseOtherNodes } from "../../inspect/diagnosis/causes/otherNodes";
 import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
 import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
-import { withBans, withNodesInStandby } from "../../pacemaker/model/hypotheticalCluster";
-import { parseSimulatedOutcome } from "../../pacemaker/model/simulatedStatus";
+import { withBans, withNodesInStandby } from "../../pacemaker/model/hypothetical";
+import { parseSimulatedOutcome } from "../../pacemaker/model/simulation";
 
 /** Resources, and the nodes on which they must not run. */
 interface Ban {

@@ -8,7 +8,7 @@ import { findOperatorHold } from "../../inspect/diagnosis/explain";
 import type { LiveInspection } from "../../inspect/diagnosis/inspectCluster";
 import { isFencingDevice } from "../../pacemaker/model/cib";
 import { isPackageAgent } from "../../pacemaker/model/healthCheck";
-import { explainSurvivorQuorumLoss } from "../../pacemaker/model/survivorVotes";
+import { explainSurvivorQuorumLoss } from "../../pacemaker/model/votes";
 import type { ClusterView } from "../../mail/intake/intake";
 import { describeDisagreement } from "../drill/agreement";
 import { findEnabledStacks, findUnfitNodes, listStackIds } from "./mail";

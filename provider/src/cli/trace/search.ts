@@ -1,7 +1,7 @@
 /** Searches the logs of all nodes, and joins their answers. */
 import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
 import { crmNode, runClusterCommand, type NodeClient } from "../../pacemaker/nodes/nodeSet";
-import { withTimeoutFallback } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/promises";
 import { PacemakerError } from "../../common/errors";
 import { scaleLimit } from "../../common/timeoutFactor";
 import type { NodeProgram } from "../../node/program";

@@ -1,6 +1,6 @@
 /** Hands a systemd unit over to Pacemaker, and changes the unit of an existing systemd resource. */
-import type { Observation } from "../../pacemaker/cib/observation";
-import type { Plan } from "../../pacemaker/transaction/plan";
+import { observe, observeRecent, type Observation } from "../../pacemaker/cib/cibReader";
+import type { Plan, PreCommitHook } from "../../pacemaker/transaction/plan";
 import type { ClusterWriter } from "../../pacemaker/transaction/writer";
 import { withLaterGroupMembers, type Cib, type Primitive } from "../../pacemaker/model/cib";
 import { releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../../pacemaker/marks/staged";
@@ -10,19 +10,18 @@ import {
   formatChangedUnits,
   restoreUnits,
   formatRestoreCommands,
+  disableUnit,
+  findUnitsRunningOutsideCluster,
   type UnitChange,
-} from "../../pacemaker/systemd/restore";
-import { disableUnit, findUnitsRunningOutsideCluster } from "../../pacemaker/systemd/disable";
+} from "../../pacemaker/systemd/disable";
 import type { UnitOnNodes } from "../../pacemaker/systemd/findUnit";
 import { findOperatorHold } from "../../inspect/diagnosis/explain";
 import { explainNoEligibleNode } from "../../inspect/diagnosis/noEligibleNode";
-import { observe, observeRecent } from "../../pacemaker/cib/cibReader";
-import type { PreCommitHook } from "../../pacemaker/transaction/preCommit";
 import { validateOnCopy, transact } from "../../pacemaker/transaction/transact";
 import { earlyStartNodes, type Member } from "./requiredService";
 import { assertStoppable, withStoppedResourcesInError, stopResources } from "./stop";
 import type { ClusterSession } from "../session/clusterSession";
-import { hasReplaced } from "../../pacemaker/systemd/resolveUnit";
+import { hasReplaced } from "../../pacemaker/systemd/inspect";
 
 /**
  * Checks whether stopping a unit that runs outside Pacemaker's control would leave the service down, because Pacemaker

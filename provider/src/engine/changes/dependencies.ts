@@ -3,9 +3,8 @@
  * concurrently.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { observeRecent, observeShared, type ClusterReader } from "../../pacemaker/cib/cibReader";
+import { observeRecent, observeShared, type ClusterReader, type Observation } from "../../pacemaker/cib/cibReader";
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
-import type { Observation } from "../../pacemaker/cib/observation";
 import type { ChangeOptions, Plan } from "../../pacemaker/transaction/plan";
 import { waitForPush } from "../../pacemaker/transaction/push";
 import { replayLostCreates, transactBlocked } from "../../pacemaker/transaction/transact";

@@ -1,5 +1,5 @@
 /** Checks a program that adds or removes a gate against its cluster, and removes the marks of a gate that is gone. */
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import { transact } from "../../pacemaker/transaction/transact";
 import { refusedChange, type PacemakerError } from "../../common/errors";
 import { declaredGatedMembers, declaredGates, findDeclaredObstacles } from "../manifest/gateObstacles";

@@ -2,7 +2,7 @@
  * Hands a systemd unit or an IP address over from one resource of a program to another, in whichever order Pulumi
  * updates them.
  */
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observeRecent, observeShared, type Observation, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { PacemakerError } from "../../common/errors";
 import type { Cib, Primitive } from "../../pacemaker/model/cib";
 import { indexBy, type Lookup } from "../../pacemaker/model/lookup";
@@ -12,7 +12,6 @@ import { waitTimeoutSeconds } from "../waits/timeout";
 import { diagnoseNotStopped } from "../../inspect/diagnosis/explain";
 import { waitFor } from "../waits/wait";
 import { stopTimeoutSeconds } from "./stop";
-import { observeRecent, observeShared, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
 import { poll, pollNeverEnds } from "../../common/poll";
 import { timeoutAdvice } from "../../common/timeoutFactor";

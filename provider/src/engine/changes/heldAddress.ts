@@ -3,7 +3,7 @@
  * resource is managed again. Here the next probe or monitor would look for the new address and report the resource as
  * stopped, and nothing would remove the old address.
  */
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import { PacemakerError } from "../../common/errors";
 import type { Primitive } from "../../pacemaker/model/cib";
 import { isFalse, isTrue } from "../../pacemaker/model/placement";

@@ -3,7 +3,7 @@
  * by a probe, for example after `pcs resource refresh`, does not know these and passes the new ones. The agent would then
  * leave the old address on the interface.
  */
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import type { Plan } from "../../pacemaker/transaction/plan";
 import type { ClusterWriter } from "../../pacemaker/transaction/writer";
 import { parseOperationHistory } from "../../pacemaker/model/history";

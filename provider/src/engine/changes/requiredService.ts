@@ -5,8 +5,7 @@
  */
 import { nodesRunningService, waitForHotStandby } from "../waits/hotStandby";
 import { waitForStart } from "../waits/start";
-import { observeRecent } from "../../pacemaker/cib/cibReader";
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observeRecent, type Observation } from "../../pacemaker/cib/cibReader";
 import { transact } from "../../pacemaker/transaction/transact";
 import type { ClusterWriter } from "../../pacemaker/transaction/writer";
 import { findRestorableConstraints, restoreConstraintsCommands } from "./marks/restore";

@@ -1,5 +1,5 @@
 /** Stops resources through Pacemaker, waits for them, and explains why a resource does not stop. */
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observe, type Observation, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import type { ClusterWriter } from "../../pacemaker/transaction/writer";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../pacemaker/model/cib";
@@ -12,7 +12,6 @@ import { resourceAndAncestors, parsePlacement } from "../../pacemaker/model/plac
 import { isLeftRunning } from "../../pacemaker/marks/serving";
 import { hasStagedMark, holdStoppedCommands, releaseHeldStoppedCommands } from "../../pacemaker/marks/staged";
 import type { ClusterStatus } from "../../pacemaker/model/status";
-import { observe, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { transact } from "../../pacemaker/transaction/transact";
 import { waitFor } from "../waits/wait";
 

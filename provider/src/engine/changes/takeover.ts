@@ -5,9 +5,8 @@
 import { nodesRunningService } from "../waits/hotStandby";
 import { startTimeoutSeconds, type StartedResources } from "../waits/start";
 import { waitFor } from "../waits/wait";
-import { observe, observeRecent, type ClusterReader } from "../../pacemaker/cib/cibReader";
+import { observe, observeRecent, type ClusterReader, type Observation } from "../../pacemaker/cib/cibReader";
 import { reprobeResource } from "../../pacemaker/cib/cleanUp";
-import type { Observation } from "../../pacemaker/cib/observation";
 import { disableUnit, stopWrappersAlone } from "../../pacemaker/systemd/disable";
 import { findUnit } from "../../pacemaker/systemd/findUnit";
 import { transact } from "../../pacemaker/transaction/transact";

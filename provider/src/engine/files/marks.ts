@@ -1,7 +1,6 @@
 /** Writes the marks of outdated nodes to the CIB, in such a way that no address moves because a node is marked. */
-import { cibadmin, observeRecent } from "../../pacemaker/cib/cibReader";
+import { cibadmin, observeRecent, type Observation } from "../../pacemaker/cib/cibReader";
 import { runClusterCommand } from "../../pacemaker/nodes/nodeSet";
-import type { Observation } from "../../pacemaker/cib/observation";
 import { transact } from "../../pacemaker/transaction/transact";
 import { exemptAttribute, readOutdatedMarks, type FileSet, type OutdatedReason } from "../../pacemaker/marks/outdated";
 import type { Cib } from "../../pacemaker/model/cib";

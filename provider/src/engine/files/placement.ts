@@ -18,7 +18,7 @@ import {
 } from "../../pacemaker/model/constraints";
 import { findHotStandby } from "../../pacemaker/model/hotStandby";
 import { parsePlacement, type Placement } from "../../pacemaker/model/placement";
-import { infinityScore, parseScore } from "../../pacemaker/model/score";
+import { infinityScore, parseScore } from "../../pacemaker/model/values";
 import { parseXml, renderXml, type XmlElement } from "../../pacemaker/model/xml";
 import { addConstraint, deleteByXPath, replaceConstraint, type PcsCommand } from "../../pacemaker/pcs/commands";
 import type { Stack, StackFinder } from "../lifecycle/service";

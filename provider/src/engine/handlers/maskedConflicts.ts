@@ -1,5 +1,5 @@
 /** Keeps the values that only the program knows to be secret out of a refusal. The plans hide those that look secret. */
-import { hasTooManyJumpHosts } from "../../common/jumpHostLimit";
+import { hasTooManyJumpHosts } from "../../common/connection";
 import { maskSecrets } from "../../common/secretSet";
 import { nestedTexts } from "../../common/texts";
 import { sessionIfKnown } from "../lifecycle/context";

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { TransactionQueue } from "../../pacemaker/transaction/writer";
 import { NodeSet } from "../../pacemaker/nodes/nodeSet";
 import { routeName, pendingMembership, type Connection } from "../../common/connection";
-import { KeyedMutex } from "../../common/keyedMutex";
+import { KeyedMutex } from "../../common/promises";
 import { MessageLog, Reporter, type MessageSink } from "../../common/reporter";
 import type { ResourceTypes } from "./resourceType";
 import type { CheckFailure } from "./schema";

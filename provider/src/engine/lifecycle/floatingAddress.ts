@@ -7,9 +7,13 @@ import { connectionAddresses } from "../../inspect/preflight/reservedAddresses";
 import { PacemakerError, refusedChange } from "../../common/errors";
 import { findClaimants } from "../../inspect/preflight/addresses";
 import { addressInUseRule } from "../../inspect/lint/evidence";
-import { describeOtherManagers, findHolders } from "../../pacemaker/model/heldAddresses";
+import {
+  describeOtherManagers,
+  findHolders,
+  findReserved,
+  type ReservedAddress,
+} from "../../pacemaker/model/reservedAddresses";
 import { placeKey, type FloatingAddress } from "../../pacemaker/model/addresses";
-import { findReserved, type ReservedAddress } from "../../pacemaker/model/reservedAddresses";
 import type { ClusterSession } from "../session/clusterSession";
 import type { ResourceType } from "./resourceType";
 import { holdsUnknown, unknownValue } from "./schema";

@@ -1,7 +1,7 @@
 /** What the engine asks of the service in previews and changes. */
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import type { Cib } from "../../pacemaker/model/cib";
-import type { TransitionDiff } from "../../pacemaker/model/simulatedActions";
+import type { TransitionDiff } from "../../pacemaker/model/simulation";
 import type { ClusterSession } from "../session/clusterSession";
 import type { CheckedResource } from "./checkedResources";
 import type { Deployment } from "./deployment";

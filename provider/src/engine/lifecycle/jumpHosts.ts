@@ -1,5 +1,5 @@
 /** Rejects a connection with too many jump hosts before `check` processes its inputs. */
-import { hasTooManyJumpHosts, tooManyJumpHosts } from "../../common/jumpHostLimit";
+import { hasTooManyJumpHosts, tooManyJumpHosts } from "../../common/connection";
 import { toCheckFailure } from "./boundary";
 import type { CheckFailure } from "./schema";
 

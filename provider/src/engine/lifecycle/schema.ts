@@ -6,7 +6,7 @@ import { disruptions } from "../../pacemaker/model/disruption";
 import { movingMark, servingMark, stagedMark } from "../../pacemaker/model/markNames";
 import { connectionSchema } from "../../ssh/connectionSchema";
 import type { StandbyKind } from "../sdk/args";
-import { isPcsDuration, parseDuration } from "../../pacemaker/model/duration";
+import { isPcsDuration, parseDuration } from "../../pacemaker/model/values";
 
 /**
  * Pulumi's placeholder for a value that is unknown during a preview (`pulumi.runtime.unknownValue`). It is part of

@@ -1,8 +1,7 @@
 /** Finds the node that serves at an address which is new to the cluster, so that the program takes it over there. */
 import { isIP } from "node:net";
-import { observeShared } from "../../pacemaker/cib/cibReader";
+import { observeShared, type Observation } from "../../pacemaker/cib/cibReader";
 import type { AddressSurvey } from "../../pacemaker/cib/nodeCache";
-import type { Observation } from "../../pacemaker/cib/observation";
 import { servingNodeOf } from "../../pacemaker/marks/serving";
 import {
   floatingAddressesOf,
@@ -10,7 +9,7 @@ import {
   placeKey,
   type FloatingAddress,
 } from "../../pacemaker/model/addresses";
-import { findHolders } from "../../pacemaker/model/heldAddresses";
+import { findHolders } from "../../pacemaker/model/reservedAddresses";
 import { stagedMark } from "../../pacemaker/model/markNames";
 import { surveyAddresses } from "../../inspect/preflight/reservedAddresses";
 import type { ClusterSession } from "../session/clusterSession";

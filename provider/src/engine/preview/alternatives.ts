@@ -3,10 +3,10 @@
  * the fewest resources so far. If several changes arrive at about the same time, the placement therefore depends on
  * their order.
  */
-import { splitStatusSection, resourceHistoryPattern } from "../../pacemaker/model/resourceHistory";
+import { splitStatusSection, resourceHistoryPattern } from "../../pacemaker/model/history";
 import { resourceAndAncestors, parsePlacement, primitivesIn, type Placement } from "../../pacemaker/model/placement";
-import { infinityScore, parseScore } from "../../pacemaker/model/score";
-import { parseSimulatedStatus, type SimulatedStatus } from "../../pacemaker/model/simulatedStatus";
+import { infinityScore, parseScore } from "../../pacemaker/model/values";
+import { parseSimulatedStatus, type SimulatedStatus } from "../../pacemaker/model/simulation";
 import { withNodeFailover, parseToolOutput } from "../../pacemaker/nodes/nodeSet";
 import type { Effect } from "./effects";
 import type { ShadowCluster } from "./shadow/cluster";

@@ -1,6 +1,6 @@
 /** Previews the changes of individual resources, for runs in which the whole program cannot be simulated. */
-import type { Observation } from "../../pacemaker/cib/observation";
-import type { TransitionDiff } from "../../pacemaker/model/simulatedActions";
+import { observeShared, type Observation } from "../../pacemaker/cib/cibReader";
+import type { TransitionDiff } from "../../pacemaker/model/simulation";
 import { clearFailureRecords } from "../../pacemaker/pcs/commands";
 import { findOperatorHold } from "../../inspect/diagnosis/explain";
 import type { ChangeStep, PendingChange } from "./pendingChange";
@@ -8,7 +8,6 @@ import { PreviewState } from "./previewState";
 import { describeChange, actionsCausedByChange } from "./transitionDiff";
 import { findFailedResources, findBlockedResources } from "../changes/member";
 import { stageOnNode } from "../../pacemaker/transaction/stageOnNode";
-import { observeShared } from "../../pacemaker/cib/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { errorMessage } from "../../common/errors";

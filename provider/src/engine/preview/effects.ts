@@ -3,7 +3,7 @@
  * those effects.
  */
 import { disruptions, type Disruption } from "../../pacemaker/model/disruption";
-import type { SimulatedAction } from "../../pacemaker/model/simulatedActions";
+import type { SimulatedAction } from "../../pacemaker/model/simulation";
 import type { ResourceStatus } from "../../pacemaker/model/status";
 
 /** What happens to one resource over all transitions of a dry run. */

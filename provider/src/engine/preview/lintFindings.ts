@@ -1,8 +1,7 @@
 /** Reports the findings of `pulumi-pacemaker lint` for a resource of the program when Pulumi diffs that resource. */
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observeShared, type Observation } from "../../pacemaker/cib/cibReader";
 import { findAddressesInUse } from "../../inspect/preflight/addresses";
-import { observeShared } from "../../pacemaker/cib/cibReader";
-import { withTimeoutFallback } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/promises";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { addressInUseRule, createLintEvidence, parsePromisedOutage } from "../../inspect/lint/evidence";
 import { addressInUseProblem } from "../../inspect/lint/rules/nodes";

@@ -1,5 +1,5 @@
 /** What a resource type passes to `previewChange`. */
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import type { PcsCommand } from "../../pacemaker/pcs/commands";
 
 /** The pcs commands that represent a change in a single simulated step. */

@@ -1,6 +1,6 @@
 /** The state that the code in preview/ keeps for one cluster session. */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import type { Finding } from "../../common/finding";
 import type { PendingChange } from "./pendingChange";
 import type { SchedulerResult } from "./shadow/state";

@@ -8,7 +8,7 @@ import { parseCib, type Cib } from "../../pacemaker/model/cib";
 import { diagnoseNotStarted } from "../../inspect/diagnosis/explain";
 import { formatFinding } from "../../common/finding";
 import { attributeDampeningMs } from "../waits/dampening";
-import { splitStatusSection } from "../../pacemaker/model/resourceHistory";
+import { splitStatusSection } from "../../pacemaker/model/history";
 
 /** The result of simulating the loss of some nodes. */
 export interface SurvivalResult {

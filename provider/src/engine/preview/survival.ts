@@ -2,8 +2,7 @@
 import { PacemakerError } from "../../common/errors";
 import { hasGate } from "../../inspect/lint/rules/withoutQuorum";
 import { parseCib } from "../../pacemaker/model/cib";
-import { explainSurvivorQuorumLoss } from "../../pacemaker/model/survivorVotes";
-import type { Votes } from "../../pacemaker/model/votes";
+import { explainSurvivorQuorumLoss, type Votes } from "../../pacemaker/model/votes";
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { readVotesOfEach } from "../../pacemaker/nodes/votes";
 import type { ShadowCluster } from "./shadow/cluster";

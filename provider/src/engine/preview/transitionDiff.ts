@@ -1,5 +1,5 @@
 /** Compares the scheduler's actions without and with a change, and describes the difference. */
-import type { SimulatedAction, TransitionDiff } from "../../pacemaker/model/simulatedActions";
+import type { SimulatedAction, TransitionDiff } from "../../pacemaker/model/simulation";
 import { parseRestartDurations, type Effect } from "./effects";
 import { joinWithAnd } from "../../inspect/diagnosis/causes/evidence";
 import { groupEntries } from "../../common/groups";

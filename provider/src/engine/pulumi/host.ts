@@ -1,5 +1,5 @@
 /** Answers the handlers' questions about the Pulumi run that they are part of. */
-import { deferred } from "../../common/deferred";
+import { deferred } from "../../common/promises";
 import {
   projectOptionsOf,
   stackOptionsOf,

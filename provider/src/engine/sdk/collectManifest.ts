@@ -7,7 +7,7 @@ import { outlineProgram, type ProgramOutline } from "../../pacemaker/model/outli
 import { connectionSource, type ConnectionArgs } from "./connection";
 import { lintSettings } from "./lintSettings";
 import { findSecretPaths } from "./secrets";
-import { withTimeoutFallback } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/promises";
 
 /** The ids of a group's or a clone's resources that a destroy leaves in place, by the option that keeps them. */
 export interface Kept {

@@ -3,7 +3,7 @@
  * it creates the first (engine/handlers/wholeComponent.ts). The input adds no dependency, and is not sent in a preview.
  */
 import * as pulumi from "@pulumi/pulumi";
-import { withTimeoutFallback } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/promises";
 import type { ComponentInfo, ComponentPart } from "../manifest/codec";
 import type { Traits } from "../../pacemaker/model/traits";
 import { withDeclaredIds } from "./reference";

@@ -1,6 +1,6 @@
 /** The `connection` input that every resource class has. */
 import * as pulumi from "@pulumi/pulumi";
-import { maxJumpHosts, tooManyJumpHosts } from "../../common/jumpHostLimit";
+import { maxJumpHosts, tooManyJumpHosts } from "../../common/connection";
 import { markSecrets, type Secrets } from "./secrets";
 
 /** By host: its public key line ("ssh-ed25519 AAAA...") or fingerprint ("SHA256:..."), one or a list. */

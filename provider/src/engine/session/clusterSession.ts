@@ -1,5 +1,5 @@
 /** One connection to one cluster, with everything that this run knows about that cluster. */
-import { CibCache, type Snapshot } from "../../pacemaker/cib/cibCache";
+import { CibCache, type Snapshot } from "../../pacemaker/cib/cibReader";
 import { NodeCache } from "../../pacemaker/cib/nodeCache";
 import type { NodeSet, OpenHost } from "../../pacemaker/nodes/nodeSet";
 import {

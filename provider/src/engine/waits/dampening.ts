@@ -1,6 +1,6 @@
 /** Computes the extra time that a wait needs if a location rule depends on a dampened node attribute. */
 import type { Cib } from "../../pacemaker/model/cib";
-import { parseDuration } from "../../pacemaker/model/duration";
+import { parseDuration } from "../../pacemaker/model/values";
 import { resourceAndAncestors, parsePlacement, type Placement } from "../../pacemaker/model/placement";
 import { descendants } from "../../pacemaker/model/xml";
 

@@ -4,14 +4,13 @@
  * when the operator ends the hold.
  */
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observe, type Observation, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { PacemakerError } from "../../common/errors";
 import { isLeftRunning } from "../../pacemaker/marks/serving";
 import type { Cib } from "../../pacemaker/model/cib";
-import { parseSimulatedActions } from "../../pacemaker/model/simulatedActions";
+import { parseSimulatedActions } from "../../pacemaker/model/simulation";
 import type { ClusterStatus } from "../../pacemaker/model/status";
 import { indent } from "../../common/reporter";
-import { observe, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { findOperatorHold, nodeMaintenanceHold, type OperatorHold } from "../../inspect/diagnosis/explain";
 import { simulate } from "../../pacemaker/cib/simulate";
 

@@ -1,6 +1,6 @@
 /** Waits for a primitive, or for the members of a group, to start on one node. */
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observe, observeRecent, type Observation, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { withLaterGroupMembers, type Cib, type Primitive } from "../../pacemaker/model/cib";
 import { waitTimeoutSeconds } from "./timeout";
 import { attributeDampeningMs } from "./dampening";
@@ -12,7 +12,6 @@ import { isDisabled, hasStagedMark } from "../../pacemaker/marks/staged";
 import { findHotStandby } from "../../pacemaker/model/hotStandby";
 import { isStackAgent } from "../../pacemaker/model/stackAgents";
 import type { ClusterStatus } from "../../pacemaker/model/status";
-import { observe, observeRecent, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { waitFor } from "./wait";
 import type { ClusterSession } from "../session/clusterSession";
 import type { TimeoutScale } from "../../common/timeoutFactor";

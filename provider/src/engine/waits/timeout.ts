@@ -1,6 +1,6 @@
 /** Computes the timeout of a wait from the operation timeouts in the CIB. */
 import { clonedPrimitives, withLaterGroupMembers, type Cib } from "../../pacemaker/model/cib";
-import { parseDuration } from "../../pacemaker/model/duration";
+import { parseDuration } from "../../pacemaker/model/values";
 import { scaleLimit, type TimeoutScale } from "../../common/timeoutFactor";
 
 /**

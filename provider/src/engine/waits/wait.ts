@@ -1,10 +1,9 @@
 /** The polling loop that waits for the cluster to reach a state after a change. */
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observeStatus, type Observation, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { PacemakerError } from "../../common/errors";
-import type { SchedulerSnapshot } from "../../pacemaker/model/simulatedActions";
+import type { SchedulerSnapshot } from "../../pacemaker/model/simulation";
 import { hasOperationInProgress, withoutPendingMonitors, type ClusterStatus } from "../../pacemaker/model/status";
 import { isDcIdle, observeScheduledActions, scheduledActionsFor } from "../../pacemaker/cib/schedulerReader";
-import { observeStatus, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { isNodeLostError, type NodeClient } from "../../pacemaker/nodes/nodeSet";
 import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
 import { formatFindings } from "../../common/finding";

@@ -1,6 +1,6 @@
 /** Reads the evidence with which a failed wait explains why a resource is not running. */
 import { parsePlacement } from "../../pacemaker/model/placement";
-import { parseSimulatedStatus } from "../../pacemaker/model/simulatedStatus";
+import { parseSimulatedStatus } from "../../pacemaker/model/simulation";
 import { withNodeFailover, runClusterCommand, type NodeClient } from "../../pacemaker/nodes/nodeSet";
 import type { Evidence } from "./causes/evidence";
 import { simulate } from "../../pacemaker/cib/simulate";

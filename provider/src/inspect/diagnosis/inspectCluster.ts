@@ -5,7 +5,7 @@ import { askPartitionOf } from "../../pacemaker/nodes/partition";
 import { parseCib, type Cib } from "../../pacemaker/model/cib";
 import { parseOperationHistory, type PastOperation } from "../../pacemaker/model/history";
 import { parsePlacement } from "../../pacemaker/model/placement";
-import { parseSimulatedStatus } from "../../pacemaker/model/simulatedStatus";
+import { parseSimulatedStatus } from "../../pacemaker/model/simulation";
 import type { JointView } from "../../pacemaker/model/jointView";
 import type { ClusterStatus, FailureStatus } from "../../pacemaker/model/status";
 import {

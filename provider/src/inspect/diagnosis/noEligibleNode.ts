@@ -1,10 +1,9 @@
 /** Checks whether any node could run a service that is not in the cluster yet. */
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import { parseCib, type Cib } from "../../pacemaker/model/cib";
 import { unmanagingSettings } from "../../pacemaker/model/inherited";
 import { parsePlacement } from "../../pacemaker/model/placement";
-import { parseSimulatedStatus } from "../../pacemaker/model/simulatedStatus";
-import { parseSimulatedActions } from "../../pacemaker/model/simulatedActions";
+import { parseSimulatedStatus, parseSimulatedActions } from "../../pacemaker/model/simulation";
 import { withHypotheticalService, type HypotheticalService } from "../../pacemaker/model/hypothetical";
 import { optInRemedy } from "./causes/location";
 import type { Diagnostic } from "./diagnostic";

@@ -1,9 +1,8 @@
 /** Reads a cluster with a gate, which also runs resources on a side without quorum. Never use the result for a change. */
-import { cibadmin, observe, type ClusterReader } from "../../pacemaker/cib/cibReader";
+import { cibadmin, observe, type ClusterReader, type Observation } from "../../pacemaker/cib/cibReader";
 import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
 import { readJointView } from "../../pacemaker/nodes/hostReports";
 import { parseToolOutput, readPartitionStatus, runClusterCommand } from "../../pacemaker/nodes/nodeSet";
-import type { Observation } from "../../pacemaker/cib/observation";
 import { PacemakerError } from "../../common/errors";
 import { parseCib } from "../../pacemaker/model/cib";
 

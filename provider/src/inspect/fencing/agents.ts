@@ -5,7 +5,7 @@ import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { queryNodes } from "../../pacemaker/nodes/onEach";
 import { scaleLimit } from "../../common/timeoutFactor";
-import { parseDuration } from "../../pacemaker/model/duration";
+import { parseDuration } from "../../pacemaker/model/values";
 import {
   agentOptionsOf,
   isLoggingOption,

@@ -6,7 +6,7 @@ import {
   type ConfiguredOperation,
   type Primitive,
 } from "../../pacemaker/model/cib";
-import { isPcsDuration, parseDuration } from "../../pacemaker/model/duration";
+import { isPcsDuration, parseDuration } from "../../pacemaker/model/values";
 import type { JointView } from "../../pacemaker/model/jointView";
 import type { NodeAddress } from "../../pacemaker/model/network";
 import { parsePlacement, type Placement } from "../../pacemaker/model/placement";

@@ -10,7 +10,7 @@ import { asTemporaryConstraint, type Constraint } from "../../pacemaker/model/co
 import { isCloneOrBundle } from "../../pacemaker/model/inherited";
 import { indexBy, type Lookup } from "../../pacemaker/model/lookup";
 import { resourceAndAncestors, resolveResourceIds } from "../../pacemaker/model/placement";
-import { parseScore } from "../../pacemaker/model/score";
+import { parseScore } from "../../pacemaker/model/values";
 import { children, descendants } from "../../pacemaker/model/xml";
 import type { LintEvidence } from "./evidence";
 import { Partition } from "./partition";

@@ -16,10 +16,9 @@ import {
 } from "../../pacemaker/model/network";
 import { runPython } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
-import { observeShared, type ClusterReader } from "../../pacemaker/cib/cibReader";
+import { observeShared, type ClusterReader, type Observation } from "../../pacemaker/cib/cibReader";
 import { queryNodes } from "../../pacemaker/nodes/onEach";
 import type { AddressSurvey } from "../../pacemaker/cib/nodeCache";
-import type { Observation } from "../../pacemaker/cib/observation";
 import type { NodeProgram } from "../../node/program";
 import { tryCallNode } from "../../pacemaker/nodes/runProgram";
 

@@ -1,8 +1,7 @@
 /** Checks a resource's options against its agent on the nodes: by the agent's own validation, and by its metadata. */
-import type { ClusterReader } from "../../pacemaker/cib/cibReader";
+import type { ClusterReader, Observation } from "../../pacemaker/cib/cibReader";
 import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
-import type { Observation } from "../../pacemaker/cib/observation";
 import { debian } from "../../common/distributions";
 import { refusedChange, PacemakerError } from "../../common/errors";
 import { parseAgentValidation, type AgentValidation } from "../../pacemaker/model/agent";

@@ -1,5 +1,5 @@
 /** Runs a preflight check with a timeout, and turns an unreachable cluster into a warning. */
-import { withTimeoutFallback } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/promises";
 import { PacemakerError, type ErrorKind } from "../../common/errors";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import { asPacemakerError } from "../../pacemaker/nodes/nodeSet";

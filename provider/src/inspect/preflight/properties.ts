@@ -1,7 +1,6 @@
 /** Checks declared cluster properties against the metadata of the Pacemaker that is installed. */
-import type { ClusterReader } from "../../pacemaker/cib/cibReader";
+import type { ClusterReader, Observation } from "../../pacemaker/cib/cibReader";
 import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
-import type { Observation } from "../../pacemaker/cib/observation";
 import { ofAnyDistribution } from "../../common/distributions";
 import { refusedChange } from "../../common/errors";
 import { expectedOptionValue, parseClusterOptionMetadata, type AgentMetadata } from "../../pacemaker/model/metadata";

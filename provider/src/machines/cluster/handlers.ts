@@ -1,15 +1,15 @@
 /** The Cluster resource type: the machines, their packages, and corosync's configuration. */
 import { isDeepStrictEqual } from "node:util";
-import { isDownError } from "../../pacemaker/nodes/reach";
-import { askAllMachines } from "../../pacemaker/nodes/machineReport";
-import { pendingMembership } from "../../common/connection";
+import { isDownError, withHosts } from "../../pacemaker/nodes/reach";
+import { askAllMachines } from "../../pacemaker/nodes/hostReports";
+import { pendingMembership, type Connection } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import { define } from "../../engine/lifecycle/define";
 import { IncompleteChangeError } from "../../engine/lifecycle/resourceType";
 import { holdsUnknown } from "../../engine/lifecycle/schema";
 import type { CommonInputs, Properties } from "../../engine/manifest/inputs";
 import { clusterTraits } from "../../pacemaker/model/traits";
-import { findReportedAddressFault } from "../../pacemaker/model/hostReport";
+import { findReportedAddressFault } from "../../pacemaker/model/jointView";
 import { convergeCluster, UnfinishedClusterError } from "../formation/converge";
 import { destroyCluster } from "../formation/destroy";
 import { describeOpenings } from "../formation/firewall";
@@ -28,7 +28,55 @@ import { describeStep } from "../formation/plan/steps";
 import { declaredWatchdog, describeWatchdog } from "../formation/plan/watchdog";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { clusterSchema } from "./schema";
-import { recordOf, specOf, toOutputs, withDeclaredInputs } from "./state";
+import type { ClusterRecord, ClusterSpec, DeclaredNode } from "../formation/plan/spec";
+
+// Converts between the state of a Cluster and its declaration and record. Two outputs extend the inputs of the same name.
+
+/** What the state has instead of, and in addition to, the inputs. */
+interface StoredOutputs extends Omit<ClusterRecord, "membershipId"> {
+  /** With the keys pinned, and with `membershipId`. */
+  readonly connection: Connection;
+  /** The parts of `connection` and `nodes` that the outputs have replaced. */
+  readonly declared: {
+    readonly hosts: string[];
+    readonly hostKeys?: Connection["hostKeys"] | undefined;
+    readonly nodes?: DeclaredNode[] | undefined;
+  };
+}
+
+export function toOutputs({ connection, nodes }: ClusterSpec, { membershipId, ...record }: ClusterRecord): Properties {
+  const { hosts, hostKeys } = connection;
+  const pinned = withHosts(connection, hosts, (host) => record.trustedKeys[host]?.key);
+  return {
+    ...record,
+    connection: { ...pinned, membershipId: membershipId ?? pendingMembership },
+    declared: { hosts, hostKeys, nodes },
+  } satisfies StoredOutputs;
+}
+
+/** Returns the state with the inputs as they were declared. Stored inputs are returned as they are. */
+function withDeclaredInputs(state: Properties): Properties {
+  const { declared, connection } = state as Partial<StoredOutputs>;
+  if (!declared || !connection) return state;
+  const declaredConnection = { ...connection, hosts: declared.hosts, membershipId: pendingMembership };
+  if (declared.hostKeys) declaredConnection.hostKeys = declared.hostKeys;
+  else delete declaredConnection.hostKeys;
+  return { ...state, connection: declaredConnection, nodes: declared.nodes };
+}
+
+/** `check` has validated these inputs, and has filled in `clusterName`. */
+export const specOf = (properties: object): ClusterSpec =>
+  withDeclaredInputs(properties as Properties) as unknown as ClusterSpec;
+
+/** Returns undefined if the properties are only inputs. */
+export function recordOf(state: object | undefined): ClusterRecord | undefined {
+  const stored = state as StoredOutputs | undefined;
+  if (!stored?.declared) return undefined;
+  const { nodes, trustedKeys, isCreated, hasSafeguards, credentials, pendingNodes, attemptedOptions } = stored;
+  const { membershipId: id } = stored.connection;
+  const membershipId = id === pendingMembership ? undefined : id;
+  return { nodes, trustedKeys, isCreated, hasSafeguards, credentials, pendingNodes, attemptedOptions, membershipId };
+}
 
 export const cluster = define<Properties>()({
   name: "cluster",

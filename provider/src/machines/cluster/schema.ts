@@ -22,7 +22,7 @@ import {
   type OptionRule,
   type OptionValues,
 } from "../../pacemaker/model/corosync/options";
-import { isPcsDuration, parseDuration } from "../../pacemaker/model/duration";
+import { isPcsDuration, parseDuration } from "../../pacemaker/model/values";
 import { isLoopback, nodeNamePattern } from "../formation/plan/checks";
 import type { ClusterArgs } from "./cluster";
 

@@ -4,7 +4,7 @@ import { runActionOnAll, type Machine } from "../setup/scripts";
 import { readPartitionStatus } from "../../pacemaker/nodes/nodeSet";
 import { refusedChange } from "../../common/errors";
 import { closeAllPorts, warnOfOpenPorts } from "./closePorts";
-import { releaseFormerDevice } from "./deviceClaim";
+import { releaseFormerDevice } from "./quorumDevice";
 import { endSafeguards } from "./safeguards";
 import { findLostCluster, surveyCluster, type ClusterRequest, type Survey } from "./survey";
 

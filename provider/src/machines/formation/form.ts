@@ -1,7 +1,6 @@
 /** Forms a new cluster from machines that have the packages. */
 import { randomBytes } from "node:crypto";
-import { allFinished, runAction, runActionOnAll, toBase64 } from "../setup/scripts";
-import { configureSbd } from "../setup/watchdog";
+import { allFinished, runAction, runActionOnAll, toBase64, configureSbd } from "../setup/scripts";
 import { runClusterCommand } from "../../pacemaker/nodes/nodeSet";
 import { CorosyncConf } from "../../pacemaker/model/corosync/conf";
 import { declaredOptions } from "../../pacemaker/model/corosync/options";

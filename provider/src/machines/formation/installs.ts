@@ -7,8 +7,7 @@ import {
   simulateInstall,
   type ChangedPackage,
 } from "../setup/packages";
-import { allFinished, inspectMachine, type Machine } from "../setup/scripts";
-import { holdSbd } from "../setup/watchdog";
+import { allFinished, inspectMachine, holdSbd, type Machine } from "../setup/scripts";
 import { PacemakerError } from "../../common/errors";
 import { familyOf, portRulePackages, stackPackages } from "../../pacemaker/model/machine";
 import type { PlannedNode } from "./plan/spec";

@@ -1,7 +1,6 @@
 /** Adds a node to a running cluster. */
 import { observe } from "../../pacemaker/cib/cibReader";
-import { runAction, toBase64, type Machine } from "../setup/scripts";
-import { configureSbd } from "../setup/watchdog";
+import { runAction, toBase64, configureSbd, type Machine } from "../setup/scripts";
 import { transact } from "../../pacemaker/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../pacemaker/model/cib";

@@ -1,27 +1,28 @@
 /** Removes a node from a running cluster, after moving its resources to the other nodes. */
+import { randomUUID } from "node:crypto";
 import { waitFor } from "../../engine/waits/wait";
 import { waitTimeoutSeconds } from "../../engine/waits/timeout";
-import { observe } from "../../pacemaker/cib/cibReader";
-import { runAction, type Machine } from "../setup/scripts";
+import { observe, type Observation } from "../../pacemaker/cib/cibReader";
+import { runAction, allFinished, outputOf, type Machine } from "../setup/scripts";
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
-import type { Observation } from "../../pacemaker/cib/observation";
 import { simulate } from "../../pacemaker/cib/simulate";
 import { transact } from "../../pacemaker/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import { diagnoseNotStopped } from "../../inspect/diagnosis/explain";
 import { isFencingDevice, type Cib } from "../../pacemaker/model/cib";
 import type { CorosyncConf } from "../../pacemaker/model/corosync/conf";
-import { withNodesInStandby } from "../../pacemaker/model/hypotheticalCluster";
-import { parseSimulatedOutcome, parseSimulatedStatus } from "../../pacemaker/model/simulatedStatus";
+import { withNodesInStandby } from "../../pacemaker/model/hypothetical";
+import { parseSimulatedOutcome, parseSimulatedStatus } from "../../pacemaker/model/simulation";
 import type { ClusterStatus } from "../../pacemaker/model/status";
 import { setNodeAttribute } from "../../pacemaker/pcs/commands";
 import type { Step } from "./plan/steps";
 import { stopTimeoutSeconds } from "../../engine/changes/stop";
 import { liveSession, reloadConf, type LiveCluster } from "./daemons";
 import { forgetNode } from "./forget";
-import { logOutRemovedNodes } from "./logOut";
 import { memberMachines, sessionOn, type Survey } from "./survey";
 import { assertSurvivorsKeepQuorum } from "./survivors";
+import type { NodeProgram } from "../../node/program";
+import { execProgram } from "../../pacemaker/nodes/runProgram";
 
 /**
  * Refuses to remove a node that has queued mail, that may still run resources although it is lost, or whose resources
@@ -169,4 +170,33 @@ export async function cancelDrain(cluster: LiveCluster, node: string, machine: M
     status.nodes.some(({ name, standby }) => name === node && standby) ? [setNodeAttribute(node, "standby", "")] : [],
   );
   await runAction(machine, ["finish", "leave"]);
+}
+
+// Ends the control that a removed node has over the cluster through pcsd.
+
+const tokensProgram: NodeProgram<{ node: string; tokens: Record<string, string>; removed: readonly string[] }, null> = {
+  name: "the renewal of the tokens",
+  entry: "pacemaker.tokens",
+  needsRoot: true,
+  changes: true,
+  timeoutSeconds: 30,
+};
+
+/**
+ * All nodes share one token for each pcsd, and the removed machine may be out of reach. So each node that stays gets a new
+ * token, and accepts no other. pcs itself could only do that with the password of hacluster, which an adopted cluster has
+ * not revealed. It is safe to repeat.
+ *
+ * @param removed the names that are no longer those of nodes
+ */
+export async function logOutRemovedNodes(
+  { members }: Pick<LiveCluster, "members">,
+  removed: readonly string[],
+): Promise<void> {
+  const tokens = Object.fromEntries([...members.keys()].map((node) => [node, randomUUID()]));
+  await allFinished(
+    [...members].map(async ([node, { host }]) => {
+      outputOf(host, "renew the tokens of pcs", await execProgram(host, tokensProgram, { node, tokens, removed }));
+    }),
+  );
 }

@@ -6,16 +6,20 @@ import { mayRebalance } from "../../pacemaker/marks/stickiness";
 import type { AddressFault } from "../../pacemaker/model/corosync/addressFaults";
 import { CorosyncConf } from "../../pacemaker/model/corosync/conf";
 import { declaredOptions } from "../../pacemaker/model/corosync/options";
-import { checkClocks, checkNodes, checkOwnEntry, checkStartable, checkVersions } from "./plan/checks";
-import { checkDeviceOptions } from "./plan/deviceOptions";
+import {
+  checkClocks,
+  checkNodes,
+  checkOwnEntry,
+  checkStartable,
+  checkVersions,
+  checkDeviceOptions,
+} from "./plan/checks";
 import type { PlannedNode } from "./plan/spec";
-import { affectsQuorum } from "./plan/stepQuorum";
-import { planSteps, restartsCorosync, type Step } from "./plan/steps";
+import { affectsQuorum, planSteps, restartsCorosync, type Step } from "./plan/steps";
 import { checkWatchdogTimeout, checkWatchdogVotes, declaredWatchdog } from "./plan/watchdog";
-import { surveyAddresses, warnOfAddressFault } from "./addresses";
+import { surveyAddresses, warnOfAddressFault, findDrift, formatDrift } from "./drift";
 import { runningNodeNames } from "./daemons";
-import { checkDeviceIsFree } from "./deviceClaim";
-import { findDrift, formatDrift } from "./drift";
+import { checkDeviceIsFree } from "./quorumDevice";
 import { planFirewalls, type FirewallPlan } from "./firewall";
 import { planInstalls, previewInstalls } from "./installs";
 import { checkLeavingNodes } from "./leave";

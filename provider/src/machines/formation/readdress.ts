@@ -6,12 +6,10 @@ import { allFinished, runAction, runActionOnAll, toBase64, type Machine } from "
 import { readPartitionStatus } from "../../pacemaker/nodes/nodeSet";
 import { PacemakerError } from "../../common/errors";
 import { includesAddress, lackingAddresses, type AddressFault } from "../../pacemaker/model/corosync/addressFaults";
-import type { CorosyncConf } from "../../pacemaker/model/corosync/conf";
-import { waitsForAll } from "../../pacemaker/model/corosync/votequorum";
+import { waitsForAll, type CorosyncConf } from "../../pacemaker/model/corosync/conf";
 import type { ClusterStatus } from "../../pacemaker/model/status";
-import { quorumOf } from "./plan/requiredVotes";
+import { quorumOf, type Step } from "./plan/steps";
 import type { PlannedNode } from "./plan/spec";
-import type { Step } from "./plan/steps";
 import { authenticatePcs, isStepFailure, runningNodeNames, undoChange, type LiveCluster } from "./daemons";
 import { assertRestartable, isRestartFailure, leaveMaintenance, restartDaemons } from "./restart";
 import { memberMachines, type Survey } from "./survey";

@@ -1,9 +1,8 @@
 /** Starts a cluster that an earlier run has left stopped, or with a file from which corosync cannot start. */
 import { isDeepStrictEqual } from "node:util";
 import { runAction } from "../setup/scripts";
-import { CorosyncConf } from "../../pacemaker/model/corosync/conf";
+import { CorosyncConf, findStartRefusal } from "../../pacemaker/model/corosync/conf";
 import { declaredOptions, selectOptions, wantedOptions } from "../../pacemaker/model/corosync/options";
-import { findStartRefusal } from "../../pacemaker/model/corosync/votequorum";
 import type { MachineFacts } from "../../pacemaker/model/machine";
 import { checkStartable } from "./plan/checks";
 import { isStepFailure, type LiveCluster } from "./daemons";

@@ -4,10 +4,15 @@ import { isDownError } from "../../pacemaker/nodes/reach";
 import { declaredOptions } from "../../pacemaker/model/corosync/options";
 import { joiningBans } from "../../pacemaker/model/nodeSetup";
 import type { ClusterRecord } from "./plan/spec";
-import { surveyAddresses, warnOfAddressFault } from "./addresses";
+import {
+  surveyAddresses,
+  warnOfAddressFault,
+  withDeviceDrift,
+  findDrift,
+  findUndeclaredOptions,
+  formatDrift,
+} from "./drift";
 import { recordNodes } from "./record";
-import { withDeviceDrift } from "./deviceDrift";
-import { findDrift, findUndeclaredOptions, formatDrift } from "./drift";
 import { withFirewallDrift } from "./firewall";
 import { withSafeguardDrift } from "./safeguards";
 import { findLostCluster, memberMachines, sessionOn, surveyCluster, type ClusterRequest, type Survey } from "./survey";

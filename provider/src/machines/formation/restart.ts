@@ -1,7 +1,6 @@
 /** Restarts corosync on all nodes in maintenance mode, for a change that it cannot reload. The services keep running. */
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observe, type Observation } from "../../pacemaker/cib/cibReader";
 import { isDcIdle } from "../../pacemaker/cib/schedulerReader";
-import { observe } from "../../pacemaker/cib/cibReader";
 import { runActionOnAll, toBase64 } from "../setup/scripts";
 import { simulate } from "../../pacemaker/cib/simulate";
 import { transact } from "../../pacemaker/transaction/transact";
@@ -10,11 +9,11 @@ import { poll } from "../../common/poll";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import type { CorosyncConf } from "../../pacemaker/model/corosync/conf";
 import { hasFinishedOperation, parseOperationHistory } from "../../pacemaker/model/history";
-import { withoutMaintenanceMode } from "../../pacemaker/model/hypotheticalCluster";
+import { withoutMaintenanceMode } from "../../pacemaker/model/hypothetical";
 import type { PendingStep } from "../../pacemaker/model/machine";
 import { addClusterMark, removeClusterMark } from "../../pacemaker/model/nodeSetup";
 import { clusterMarks } from "../../pacemaker/model/settings";
-import { parseSimulatedActions } from "../../pacemaker/model/simulatedActions";
+import { parseSimulatedActions } from "../../pacemaker/model/simulation";
 import { setProperties } from "../../pacemaker/pcs/commands";
 import {
   isStepFailure,

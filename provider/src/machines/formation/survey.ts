@@ -1,9 +1,8 @@
 /** Connects to the machines of a Cluster and finds out what they are. It changes nothing. */
 import { isIP } from "node:net";
-import { waitForCloudInit } from "../setup/cloudInit";
+import { waitForCloudInit, allFinished, inspectMachine, runAction, type Machine } from "../setup/scripts";
 import { namesToInspect } from "../setup/packageNames";
 import { isDownError, reachHost, withHosts } from "../../pacemaker/nodes/reach";
-import { allFinished, inspectMachine, runAction, type Machine } from "../setup/scripts";
 import type { Connection } from "../../common/connection";
 import { ofAnyDistribution } from "../../common/distributions";
 import { PacemakerError } from "../../common/errors";

@@ -2,8 +2,7 @@
 import { runAction, type Machine } from "../setup/scripts";
 import { PacemakerError } from "../../common/errors";
 import { parseVotes, type Votes } from "../../pacemaker/model/votes";
-import { affectsQuorum, explainStepQuorumLoss } from "./plan/stepQuorum";
-import type { Step } from "./plan/steps";
+import { affectsQuorum, explainStepQuorumLoss, type Step } from "./plan/steps";
 import type { LiveCluster } from "./daemons";
 
 /** @throws PacemakerError (conflict) if a node that stays would lose quorum, or does not show its votes. */

@@ -1,8 +1,7 @@
 /** Turns fencing by watchdog on and off, in an order in which no node is reset and no lost node is wrongly taken for reset. */
-import { allFinished } from "../setup/scripts";
-import { configureSbd, inspectWatchdog, installRejoinWait } from "../setup/watchdog";
+import { allFinished, configureSbd, inspectWatchdog, installRejoinWait } from "../setup/scripts";
 import { runClusterCommand } from "../../pacemaker/nodes/nodeSet";
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import { isGateOutline } from "../../pacemaker/model/outline";
 import { isFencingDevice } from "../../pacemaker/model/cib";
 import { propertyNames } from "../../pacemaker/model/propertyNames";

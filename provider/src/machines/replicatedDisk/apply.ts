@@ -1,22 +1,28 @@
 /** Sets up and removes DRBD on the nodes of a ReplicatedDisk. Starting and promoting it is left to Pacemaker. */
 import { observeRecent, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { cleanUpResource } from "../../pacemaker/cib/cleanUp";
-import { fenceHandlerText, inspectReplica, runReplicaAction } from "./replica";
-import { openRule } from "../setup/firewall";
-import { allFinished, toBase64 } from "../setup/scripts";
+import { openRule, closeRule, findOpeningCluster, inspectFirewall, readRecordedRules } from "../setup/firewall";
+import { allFinished, toBase64, outputOf } from "../setup/scripts";
 import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
-import { findNodeByName, type NodeClient } from "../../pacemaker/nodes/nodeSet";
+import { findNodeByName, parseToolOutput, type NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { onEachNode } from "../../pacemaker/nodes/onEach";
 import { PacemakerError } from "../../common/errors";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import type { DiskRecord, DiskSpec } from "../../pacemaker/model/drbd/config";
-import { diskMark, type ReplicaFacts } from "../../pacemaker/model/drbd/facts";
+import {
+  diskMark,
+  isConnected,
+  parseReplicaState,
+  parseReplicaFacts,
+  type ReplicaFacts,
+} from "../../pacemaker/model/drbd/facts";
 import { drbdAgent } from "../../pacemaker/model/drbd/names";
 import { findSoleWriter } from "../../pacemaker/model/drbd/standing";
-import { isConnected, parseReplicaState } from "../../pacemaker/model/drbd/state";
-import type { RecordedRule } from "../model/firewall";
+import { isListed, rulesFor, type RecordedRule } from "../model/firewall";
 import { choosePair, planReplicatedDisk, type DiskPlan } from "./plan/plan";
-import { closeReplicationPort, findMissingRules } from "./replicationPort";
+import { readNodeScript } from "../../common/nodeScripts";
+import { withRootLock } from "../../node/rootLock";
+import type { Host } from "../../ssh/exec";
 
 /** A plan, with the nodes for which it was made. */
 export interface DiskSurvey extends DiskPlan {
@@ -168,4 +174,50 @@ export async function removeDiskConfiguration(
       spec.name,
       `its files /etc/drbd.d/pulumi-pacemaker-${spec.name}.* stay on ${missed.join(", ")}: offline. They start nothing.`,
     );
+}
+
+/** Long enough to write the metadata and the file system of a large disk. */
+const actionTimeoutSeconds = 600;
+
+export function fenceHandlerText(): string {
+  return `# Installed by pulumi-pacemaker. Do not edit.\n${withRootLock(readNodeScript(__dirname, "fence.sh"))}`;
+}
+
+async function runReplicaAction(
+  { host }: Pick<ClusterNode, "host">,
+  { name, port, disk }: DiskSpec,
+  [action, ...args]: readonly [string, ...string[]],
+  stdin = "",
+): Promise<string> {
+  const reads = action === "inspect";
+  const result = await host.exec(
+    ["/bin/sh", "-c", readNodeScript(__dirname, "replica.sh"), "sh", action, name, String(port), disk, ...args],
+    { rights: "root", reads, stdin, timeoutSeconds: reads ? 30 : actionTimeoutSeconds },
+  );
+  return outputOf(host, `${action} ${name}`, result);
+}
+
+/** @param formerBytes the size that the state has for the disk */
+async function inspectReplica(
+  clusterNode: ClusterNode,
+  spec: DiskSpec,
+  formerBytes: number | undefined,
+): Promise<ReplicaFacts> {
+  const output = await runReplicaAction(clusterNode, spec, ["inspect", ...(formerBytes ? [String(formerBytes)] : [])]);
+  return parseToolOutput(clusterNode, "the check of the disk", output, parseReplicaFacts);
+}
+
+/** Returns the rules that the node lacks for its peer. They are recorded for the Cluster, whose destroy closes them too. */
+export async function findMissingRules(host: Host, { port }: DiskSpec, peerAddress: string): Promise<RecordedRule[]> {
+  const clusterName = await findOpeningCluster(host);
+  if (clusterName === undefined) return [];
+  const facts = await inspectFirewall(host, [peerAddress]);
+  return rulesFor(facts, `${port}/tcp`, [peerAddress])
+    .filter((rule) => !isListed(facts, rule))
+    .map((rule) => ({ ...rule, clusterName }));
+}
+
+async function closeReplicationPort(host: Host, { port }: DiskSpec): Promise<void> {
+  for (const rule of await readRecordedRules(host))
+    if (rule.port === `${port}/tcp`) await closeRule(host, rule, rule.clusterName);
 }

@@ -1,5 +1,5 @@
 /** Installs packages on a machine with apt or dnf. */
-import { withTimeoutFallback } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/promises";
 import { PacemakerError } from "../../common/errors";
 import { poll, pollNeverEnds } from "../../common/poll";
 import type { Reporter } from "../../common/reporter";

@@ -1,4 +1,4 @@
-/** Checks that machines can reach one another on the ports of the cluster stack. */
+/** Checks that machines can resolve one another's names, and reach the ports of the cluster stack. */
 import { isIP } from "node:net";
 import { PacemakerError } from "../../common/errors";
 import { findPython } from "../../common/python";
@@ -6,8 +6,7 @@ import { timeoutAdvice } from "../../common/timeoutFactor";
 import { linkPort, qnetdPort } from "../../pacemaker/model/corosync/conf";
 import type { Port } from "../model/firewall";
 import { isLoopback } from "../formation/plan/checks";
-import { resolveNames, type NeededAddress, type Resolver } from "./names";
-import { stepError, type Machine } from "./scripts";
+import { stepError, allFinished, runAction, type Machine } from "./scripts";
 import type { NodeProgram } from "../../node/program";
 import { callNode } from "../../pacemaker/nodes/runProgram";
 
@@ -178,4 +177,44 @@ async function probe(peer: Peer, paths: readonly NetworkPath[]): Promise<Network
     stepError(host, "check ports", result),
   );
   return [...blocked.udp.map((index) => udp[index]!), ...blocked.tcp.map((index) => tcp[index]!)];
+}
+
+// Checks that machines can resolve the host names in corosync.conf. It needs no Python.
+
+/** An address that a node needs, which may be a host name. */
+export interface NeededAddress {
+  readonly node: string;
+  readonly machine: Machine;
+  readonly address: string;
+  /** What it is, such as "a corosync address of node-01". */
+  readonly role: string;
+}
+
+/** Returns the IP addresses that one of the needed addresses stands for on a machine. There is at least one. */
+export type Resolver = (machine: Machine, address: string) => readonly string[];
+
+/** @throws PacemakerError (conflict) that lists each name with the machine on which it does not resolve. */
+async function resolveNames(needed: readonly NeededAddress[]): Promise<Resolver> {
+  const indexOf = (machine: Machine, address: string): number =>
+    needed.findIndex((one) => one.machine === machine && one.address === address);
+  const resolved = await allFinished(
+    needed.map(async ({ machine, address }, index): Promise<string[] | undefined> => {
+      if (indexOf(machine, address) < index) return undefined;
+      if (isIP(address)) return [address];
+      return (await runAction(machine, ["resolve", address])).split("\n").filter((line) => isIP(line) !== 0);
+    }),
+  );
+  const unresolved = needed
+    .filter((_, index) => resolved[index]?.length === 0)
+    .map(
+      ({ node, machine, address, role }) =>
+        `- ${node} (${machine.host.address}) cannot resolve ${address}, which is ${role}`,
+    );
+  if (unresolved.length === 0) return (machine, address) => resolved[indexOf(machine, address)]!;
+  throw new PacemakerError(
+    "conflict",
+    `some host names do not resolve:\n${unresolved.join("\n")}\n` +
+      `Every node looks up the names in corosync.conf itself. Add them to DNS or to /etc/hosts on these machines, and check ` +
+      `with "getent ahosts NAME" there. Or declare IP addresses instead, in "addresses" of "nodes" and "address" of "quorumDevice".`,
+  );
 }

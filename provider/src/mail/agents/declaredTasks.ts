@@ -1,5 +1,5 @@
 /** Finds the agents of `gracePeriod` and `autoDrain` in a whole program, each with its Postfix. */
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import type { CheckedResource } from "../../engine/lifecycle/checkedResources";
 import { isStackAgent, type StackAgentTask } from "../../pacemaker/model/stackAgents";
 import { postfixInstanceOfUnit } from "../model/instance";

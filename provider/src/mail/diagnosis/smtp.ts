@@ -7,7 +7,7 @@ import type { ClusterInspection } from "../../inspect/diagnosis/inspectCluster";
 import { healthCheckOf, isHealthCheck, standingOf } from "../../pacemaker/model/healthCheck";
 import type { Cib } from "../../pacemaker/model/cib";
 import { fullUnitName, systemdUnitOf } from "../../pacemaker/model/unit";
-import { checksIntake } from "../../pacemaker/plan/healthCheck";
+import { checksIntake } from "../../pacemaker/plan/operations";
 import type { ReportedIntakeDefect } from "../intake/model/intake";
 import { quoteArgv } from "../../common/quote";
 import type { MailDiagnostic } from "./diagnostic";

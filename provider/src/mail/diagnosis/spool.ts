@@ -6,9 +6,9 @@ import { formatDrainCommand } from "../queues/strandedMail";
 import { isOnSpool, locateSpool } from "../spool/model/locate";
 import type { MailDiagnostic } from "./diagnostic";
 import { commandRemedy, inlineRemedy } from "../../common/finding";
-import { splitBrainCommands, splitBrainRemedy } from "../../pacemaker/model/drbd/remedies";
+import { splitBrainCommands, splitBrainRemedy } from "../../pacemaker/model/drbd/config";
 import type { Standing } from "../../pacemaker/model/drbd/standing";
-import { hasOneCopy, isConnected } from "../../pacemaker/model/drbd/state";
+import { hasOneCopy, isConnected } from "../../pacemaker/model/drbd/facts";
 import type { JudgedReplica, Replicas, Replication } from "../spool/replicas";
 
 /**

@@ -1,5 +1,5 @@
 /** Asks at the end of a change, and in a refresh, whether a Postfix stack takes mail. */
-import { withTimeoutFallback } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/promises";
 import { PacemakerError } from "../../common/errors";
 import { poll, pollNeverEnds } from "../../common/poll";
 import { scaleLimit } from "../../common/timeoutFactor";
@@ -8,17 +8,15 @@ import { formatFinding } from "../../common/finding";
 import { findOutsideHolder } from "../diagnosis/splitCluster";
 import { diagnoseSmtpFault } from "../diagnosis/smtp";
 import { healthCheckOf } from "../../pacemaker/model/healthCheck";
-import { nodeNameOf } from "../../pacemaker/model/hostReport";
-import { isGated } from "../../pacemaker/model/jointView";
+import { nodeNameOf, isGated } from "../../pacemaker/model/jointView";
 import { parsePlacement } from "../../pacemaker/model/placement";
 import { hasOperationInProgress } from "../../pacemaker/model/status";
-import { checksIntake } from "../../pacemaker/plan/healthCheck";
+import { checksIntake } from "../../pacemaker/plan/operations";
 import { findSmtpTargets, probeSmtp, stableNodesOf, type ClusterView, type SmtpProbe } from "./intake";
 import { findPostfixStacks, type PostfixStack } from "../model/stacks";
 import type { ClusterSession } from "../../engine/session/clusterSession";
-import { observe, observeShared, type ClusterReader } from "../../pacemaker/cib/cibReader";
-import { askAllMachines } from "../../pacemaker/nodes/machineReport";
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observe, observeShared, type ClusterReader, type Observation } from "../../pacemaker/cib/cibReader";
+import { askAllMachines } from "../../pacemaker/nodes/hostReports";
 import { EarlierIntake } from "./earlierIntake";
 
 /** How long a server may take to listen after systemd has called it started. */

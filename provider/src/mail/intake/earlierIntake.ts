@@ -1,5 +1,5 @@
 /** What the intake test said of a cluster's Postfix stacks before this run changed anything. */
-import { PromiseCache } from "../../common/promiseCache";
+import { PromiseCache } from "../../common/promises";
 import type { SmtpProbe } from "./intake";
 
 export class EarlierIntake {

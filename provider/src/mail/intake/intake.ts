@@ -1,7 +1,7 @@
 /** Runs the intake test on the nodes of each Postfix stack. */
 import type { ClusterNode } from "../../pacemaker/nodes/clusterNode";
 import { findNodeByName, type NodeClient } from "../../pacemaker/nodes/nodeSet";
-import { withTimeoutFallback } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/promises";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { managedIpAddress, isInNetworkNamespace } from "../../pacemaker/model/addresses";
 import type { Cib, Primitive } from "../../pacemaker/model/cib";

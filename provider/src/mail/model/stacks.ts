@@ -3,7 +3,7 @@ import { managedIpAddress } from "../../pacemaker/model/addresses";
 import type { Cib, Primitive } from "../../pacemaker/model/cib";
 import { findHotStandby, findRequiredServices } from "../../pacemaker/model/hotStandby";
 import { withNetworkMembers } from "../../pacemaker/model/networkMembers";
-import { infinityScore, parseScore } from "../../pacemaker/model/score";
+import { infinityScore, parseScore } from "../../pacemaker/model/values";
 import { postfixInstanceOfUnit, defaultPostfixInstance } from "./instance";
 import { systemdUnitOf } from "../../pacemaker/model/unit";
 

@@ -1,7 +1,7 @@
 /** Warns of what clients would notice in a move of Postfix: no listener, another greeting, or a port that refuses them. */
 import type { Cib } from "../../pacemaker/model/cib";
 import { findHotStandby } from "../../pacemaker/model/hotStandby";
-import type { TransitionDiff } from "../../pacemaker/model/simulatedActions";
+import type { TransitionDiff } from "../../pacemaker/model/simulation";
 import { onlineNodesOf, type ClusterStatus } from "../../pacemaker/model/status";
 import { smtpBannerOf, greetingParameters, findListeningProblems, findSmtpPorts } from "../model/listening";
 import { postfixInstanceOfUnit } from "../model/instance";

@@ -1,5 +1,5 @@
 /** The Postfix-specific checks that run before a ResourceGroup is created or updated. */
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { Inputs } from "../../resources/group/schema";
 import { checkDepartingSpools } from "./departingSpools";

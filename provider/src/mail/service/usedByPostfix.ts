@@ -1,6 +1,6 @@
 /** Refuses to take a required service away from a Postfix whose configuration or queued mail still names it. */
 import { nodesRunningService } from "../../engine/waits/hotStandby";
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import { PacemakerError } from "../../common/errors";
 import { inspectPostfix, findServerUses } from "../lint/evidence";
 import { findUsesServedBy } from "../lint/owners";

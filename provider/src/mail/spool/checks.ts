@@ -1,5 +1,5 @@
 /** Checks that the nodes can share a spool, which holds the queue of a Postfix, and that no change hides or strands mail. */
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import { PacemakerError, refusedChange } from "../../common/errors";
 import { asStrings } from "../../engine/lifecycle/schema";
 import type { KnownProgram } from "../../engine/manifest/knownProgram";

@@ -2,10 +2,9 @@
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { queryNodes } from "../../pacemaker/nodes/onEach";
 import type { Primitive } from "../../pacemaker/model/cib";
-import { parseGeneration } from "../../pacemaker/model/drbd/generation";
+import { parseGeneration, parseReplicaState, type ReplicaState } from "../../pacemaker/model/drbd/facts";
 import { drbdAgent, isDrbdDevice } from "../../pacemaker/model/drbd/names";
 import { findSoleWriter, judgeReplicas, type Standing } from "../../pacemaker/model/drbd/standing";
-import { parseReplicaState, type ReplicaState } from "../../pacemaker/model/drbd/state";
 import { locateSpool } from "./model/locate";
 import type { Queues } from "../queues/queues";
 import type { ClusterView } from "../intake/intake";

@@ -1,6 +1,6 @@
 /** Validates the `healthCheck` input of an SmtpStack, and declares the resources that implement it. */
 import * as pulumi from "@pulumi/pulumi";
-import { parseDuration } from "../../pacemaker/model/duration";
+import { parseDuration } from "../../pacemaker/model/values";
 import {
   defaultCheckPort,
   healthCheckBanConstraint,
@@ -8,8 +8,9 @@ import {
   packageAgent,
   healthCheckDefaults,
   healthCheckPreference,
+  healthCheckOperations,
+  type HealthCheckTiming,
 } from "../../pacemaker/model/healthCheck";
-import { healthCheckOperations, type HealthCheckTiming } from "../../pacemaker/model/healthCheckOperations";
 import { postfixInstanceOfUnit } from "../model/instance";
 import { ColocationConstraint } from "../../resources/constraints/colocationConstraint";
 import type { FloatingIp } from "../../resources/floatingIp/floatingIp";

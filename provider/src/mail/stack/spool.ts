@@ -20,7 +20,7 @@ import { ColocationConstraint } from "../../resources/constraints/colocationCons
 import { LocationConstraint } from "../../resources/constraints/locationConstraint";
 import { OrderConstraint } from "../../resources/constraints/orderConstraint";
 import { ReplicatedDisk } from "../../machines/replicatedDisk/replicatedDisk";
-import { parseDuration } from "../../pacemaker/model/duration";
+import { parseDuration } from "../../pacemaker/model/values";
 import type { Timeouts, TimeoutsArgs } from "../../engine/sdk/args";
 import { filesystemAgent, withoutTrailingSlash } from "../../pacemaker/model/mounts";
 

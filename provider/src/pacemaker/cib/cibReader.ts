@@ -1,13 +1,60 @@
 /** Reads the CIB and the cluster status, and shares recent reads between callers. */
-import { parseCib } from "../model/cib";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseCib, type Cib } from "../model/cib";
 import type { ClusterStatus } from "../model/status";
 import type { NodeCache } from "./nodeCache";
 import type { ClusterNode } from "../nodes/clusterNode";
 import { withNodeFailover, parseToolOutput, runClusterCommand, readStatus, type NodeClient } from "../nodes/nodeSet";
-import type { Snapshot, CibCache } from "./cibCache";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { withPrintableReasons } from "../nodes/cibSecrets";
-import type { Observation } from "./observation";
+import type { SchedulerSnapshot } from "../model/simulation";
+
+/** The CIB and the cluster status at one moment, as read through one node of the quorate partition. */
+export interface Observation {
+  /** The node through which the cluster was read. */
+  readonly clusterNode: ClusterNode;
+  readonly cib: Cib;
+  readonly status: ClusterStatus;
+  /** The XML of the complete CIB, including the status section that `cib` omits. */
+  readonly fullXml: string;
+}
+
+/** After each read, pause for this multiple of its duration. A node then spends at most a fifth of one core on polls. */
+const pauseFactor = 4;
+
+/** The longest pause. A read that an unreachable host has delayed must not delay the next one as well. */
+const maxPauseMs = 1000;
+
+/** Runs one read at a time. Callers share a read only if it starts after their call, so none gets an outdated result. */
+export class SharedRead<Result> {
+  private current?: Promise<Result>;
+  private next?: Promise<Result>;
+  /** The earliest start of the next read, in milliseconds since the epoch. */
+  private notBefore = 0;
+
+  /** @param read is not called if another caller's read is already waiting to start */
+  run(read: () => Promise<Result>): Promise<Result> {
+    const start = (): Promise<Result> => this.start(read);
+    const previous: Promise<unknown> = this.current ?? Promise.resolve();
+    return (this.next ??= previous.then(start, start));
+  }
+
+  private async start(read: () => Promise<Result>): Promise<Result> {
+    // The limit also protects against a clock that was set back.
+    await sleep(Math.max(0, Math.min(maxPauseMs, this.notBefore - Date.now())));
+    delete this.next;
+    const startedAt = Date.now();
+    const current = read();
+    this.current = current;
+    try {
+      return await current;
+    } finally {
+      const pauseMs = pauseFactor * (Date.now() - startedAt);
+      this.notBefore = Date.now() + Math.min(maxPauseMs, pauseMs);
+      if (this.current === current) delete this.current;
+    }
+  }
+}
 
 /** What it takes to read a cluster, and to share recent answers between callers. */
 export interface ClusterReader extends NodeClient {
@@ -128,4 +175,55 @@ export function dcQueryOptions(clusterNode: ClusterNode, { dc }: { readonly dc?:
 export function observeStatus(session: ClusterReader): Promise<ClusterStatus> {
   const { cibCache } = session;
   return cibCache.statusReads.run(async () => (cibCache.lastStatus = await withNodeFailover(session, readStatus)));
+}
+
+// What a session remembers of the CIB and the cluster status between reads. The readers beside this file fill it.
+
+export interface Snapshot {
+  readonly observation: Promise<Observation>;
+  /** Set when the read has ended: its time, and the length of the CIB in characters. */
+  read?: { readonly at: number; readonly size: number };
+}
+
+export class CibCache {
+  /** The last status that was read. Unlike the snapshot, it is kept after a write. */
+  lastStatus?: ClusterStatus;
+  /** The last CIB that was read, which is kept in the same way. */
+  lastCib?: Cib;
+  /** The last known DC. It rarely changes, so its CIB can be requested before the status confirms it. */
+  lastDc?: string;
+
+  /** How often this session has changed the CIB, or may have. */
+  pushCount = 0;
+  /** Callbacks for the next push. */
+  readonly pushWaiters: (() => void)[] = [];
+
+  readonly statusReads = new SharedRead<ClusterStatus>();
+  readonly scheduledActionReads = new SharedRead<SchedulerSnapshot>();
+  readonly idleReads = new SharedRead<boolean>();
+  /** By observation: the actions that the scheduler plans for it. */
+  readonly scheduledActions = new WeakMap<Observation, Promise<SchedulerSnapshot>>();
+
+  /** @param snapshots shared with the caches of all other sessions to the same nodes */
+  constructor(private readonly snapshots: Map<CibCache, Snapshot>) {}
+
+  get snapshot(): Snapshot | undefined {
+    return this.snapshots.get(this);
+  }
+
+  set snapshot(snapshot: Snapshot | undefined) {
+    if (snapshot) this.snapshots.set(this, snapshot);
+    else this.snapshots.delete(this);
+  }
+
+  /** Drops the snapshots of all sessions to these nodes, so that the next observation reads the CIB again. */
+  invalidate(): void {
+    this.snapshots.clear();
+  }
+
+  recordPush(): void {
+    this.invalidate();
+    this.pushCount += 1;
+    for (const notify of this.pushWaiters.splice(0)) notify();
+  }
 }

@@ -1,5 +1,5 @@
 /** Answers of the nodes, which several resources would otherwise ask for again. */
-import { PromiseCache } from "../../common/promiseCache";
+import { PromiseCache } from "../../common/promises";
 import type { AgentValidation } from "../model/agent";
 import type { AgentMetadata } from "../model/metadata";
 import type { NodeAddress } from "../model/network";

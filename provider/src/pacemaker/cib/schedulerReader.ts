@@ -1,12 +1,11 @@
 /** Reads what the scheduler still plans to do, and whether the DC has finished its transition. */
-import { dropOrphanHistory } from "../model/resourceHistory";
-import { parseSchedulerSnapshot, type SchedulerSnapshot } from "../model/simulatedActions";
+import { dropOrphanHistory } from "../model/history";
+import { parseSchedulerSnapshot, type SchedulerSnapshot } from "../model/simulation";
 import type { ClusterStatus } from "../model/status";
 import type { ClusterNode } from "../nodes/clusterNode";
 import { withNodeFailover, parseToolOutput, runClusterCommand } from "../nodes/nodeSet";
-import type { Observation } from "./observation";
+import { cibadmin, dcQueryOptions, type Observation, type ClusterReader } from "./cibReader";
 import { simulate } from "./simulate";
-import { cibadmin, dcQueryOptions, type ClusterReader } from "./cibReader";
 
 const crmAdmin = "/usr/sbin/crmadmin";
 

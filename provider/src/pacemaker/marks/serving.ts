@@ -8,7 +8,7 @@ import { resolveMeta } from "../model/inherited";
 import { isAddressAgent } from "../model/addresses";
 import { servingMark } from "../model/markNames";
 import { isFalse, parsePlacement } from "../model/placement";
-import { parseScore } from "../model/score";
+import { parseScore } from "../model/values";
 import { clearMeta, setMeta, type PcsCommand } from "../pcs/commands";
 import { holdBanningAllExcept, holdsWaitingFor, removeHolds, type NewHold } from "./holds";
 

@@ -2,7 +2,7 @@
  * Reads the `instance_attributes` and `meta_attributes` sets of resources, and resolves `id-ref` references and
  * templates.
  */
-import { sortByPrecedence, parseScore } from "./score";
+import { sortByPrecedence, parseScore } from "./values";
 import { child, children, descendants, type XmlElement } from "./xml";
 
 /** A set of name-value pairs of a resource: its agent options (instance attributes) or its meta attributes. */

@@ -8,7 +8,7 @@ import type { Cib } from "./cib";
 import { findLocationConstraints, scoresOn, type ConfigurationEvidence } from "./locations";
 import { isFalse, resourceAndAncestors, type NodeFacts } from "./placement";
 import { evaluateRule } from "./rule";
-import { infinityScore } from "./score";
+import { infinityScore } from "./values";
 import type { XmlElement } from "./xml";
 
 /**

@@ -1,6 +1,6 @@
 /** What the CIB says about fencing: the devices, their nodes, and the watchdog. */
 import { isFencingDevice, type Cib, type Primitive } from "./cib";
-import { parseDuration } from "./duration";
+import { parseDuration } from "./values";
 import { resolveMeta } from "./inherited";
 import { includesNode } from "./nodeNames";
 import { isTrue, isFalse, type Placement } from "./placement";

@@ -2,9 +2,8 @@
  * The objects in the CIB that make up `waitForQuorum: false` of an SmtpStack. Its gate is the task that starts before the
  * address, and asks the health check whether this node may have it. See docs/decisions/0030-a-gate-in-place-of-quorum.md.
  */
-import { agentOperations } from "./agentOperations";
+import { agentOperations, packageAgent } from "./healthCheck";
 import type { Cib, Primitive } from "./cib";
-import { packageAgent } from "./healthCheck";
 import { isStackAgent, stackAgentId, type StackAgentInputs } from "./stackAgents";
 
 export const isGate = (primitive: Pick<Primitive, "id" | "agent" | "options">): boolean =>

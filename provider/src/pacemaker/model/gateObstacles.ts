@@ -1,6 +1,6 @@
 /** Finds what makes a cluster unsuitable for `waitForQuorum: false`, which turns quorum and fencing off for all of it. */
 import type { Cib, Primitive } from "./cib";
-import { parseDuration } from "./duration";
+import { parseDuration, type Values } from "./values";
 import { isStorage } from "./earlyTakeover";
 import { watchdogId } from "./fencing";
 import { gateConstraintIds, gateMetaDefault, gateProperties, gatesOf } from "./gate";
@@ -10,7 +10,6 @@ import { withNetworkMembers } from "./networkMembers";
 import { isFalse, isTrue } from "./placement";
 import { findProperty } from "./propertyNames";
 import { configurationOf, parseSettingSet, propertySets } from "./settings";
-import type { Values } from "./values";
 import { child, children } from "./xml";
 
 export interface GateObstacle {

@@ -1,7 +1,7 @@
-/** The objects in the CIB that make up the `healthCheck` of an SmtpStack. */
-import type { Values } from "./agentOperations";
+/** The objects and operations in the CIB that make up the `healthCheck` of an SmtpStack. */
 import type { Cib, Primitive } from "./cib";
 import type { Placement } from "./placement";
+import { parseDuration } from "./values";
 
 /**
  * The OCF provider name of the agents that this package installs. Each resource has its own agent, named after its id.
@@ -111,4 +111,77 @@ export function healthCheckOf(cib: Pick<Cib, "primitives" | "memo">, service: st
 function checksByService(primitives: Cib["primitives"]): Map<string | undefined, Primitive> {
   const checks = [...primitives.values()].filter(isHealthCheck);
   return new Map(checks.map((check) => [check.options.service, check]));
+}
+
+// The operations that an SmtpStack declares for its health check.
+
+export interface HealthCheckTiming {
+  readonly interval: string;
+  /** The timeout of each wait in an SMTP dialogue, in seconds. */
+  readonly timeout: number;
+  readonly failures: number;
+  readonly acceptsMail?: boolean;
+  readonly network?: boolean;
+  /** Whether the stack has `waitForQuorum: false`. */
+  readonly hasGate?: boolean;
+}
+
+/**
+ * The monitor's `OCF_CHECK_LEVEL` has `acceptsMail` in its tens, and in its ones 1 for `network`, or 2 with a gate too.
+ * They are no parameters of the agent, because the preview would compare those with the metadata of the agent that an
+ * earlier release has installed.
+ */
+export function testsAtLevel(level: number): { acceptsMail: boolean; network: boolean } {
+  return { acceptsMail: level >= 10, network: level % 10 > 0 };
+}
+
+export const keepsGateAtLevel = (level: number): boolean => level % 10 === 2;
+
+/** Returns the operations of a health check primitive. */
+export function healthCheckOperations(timing: HealthCheckTiming): AgentOperations {
+  const level = (timing.acceptsMail ? 10 : 0) + (timing.hasGate ? 2 : timing.network ? 1 : 0);
+  return agentOperations({
+    interval: timing.interval,
+    timeout: monitorTimeout(timing),
+    ...(level > 0 && { OCF_CHECK_LEVEL: level }),
+  });
+}
+
+/**
+ * Returns the timeout of the health check's monitor operation. One monitor runs up to `failures` SMTP dialogues, each
+ * with at most five waits, and then waits for the results of the other nodes. With `acceptsMail` there may be one
+ * more attempt, and each has up to twelve waits, and three of at least 20 s for MAIL and RCPT.
+ */
+function monitorTimeout({ interval, timeout, failures, acceptsMail }: HealthCheckTiming): string {
+  const slowNodeMarginSeconds = 90;
+  const otherNodesWaitSeconds = parseDuration(interval)! / 1000 + timeout;
+  const attemptsSeconds = acceptsMail
+    ? (failures + 1) * (12 * timeout + 3 * Math.max(timeout, 20))
+    : failures * 5 * timeout;
+  return `${attemptsSeconds + otherNodesWaitSeconds + slowNodeMarginSeconds}s`;
+}
+
+// The operations that all agents of this package have.
+
+export type Values = Record<string, string | number | boolean>;
+
+export type AgentOperations = { monitor: [recurring: Values, probe: Values]; start: Values; stop: Values };
+
+/**
+ * Sets `on-fail` for each operation, so that a failure of the agent moves and fences nothing, whatever the operation
+ * defaults say, and so that its monitor goes on.
+ *
+ * A probe does not inherit the `on-fail` of the monitor. With "ignore", Pacemaker would carry on with a transition whose
+ * probe has found the agent running or missing.
+ */
+export function agentOperations(monitor: Values, stop: Values = {}): AgentOperations {
+  const ignored = { "on-fail": "ignore" };
+  return {
+    monitor: [
+      { ...monitor, ...ignored },
+      { interval: "0s", "on-fail": "restart" },
+    ],
+    start: ignored,
+    stop: { ...stop, ...ignored },
+  };
 }

@@ -4,8 +4,7 @@
  */
 import type { Cib, Constraint } from "./cib";
 import { indexBy, type Lookup } from "./lookup";
-import { infinityScore, parseScore } from "./score";
-import { parseBoolean } from "./values";
+import { infinityScore, parseScore, parseBoolean } from "./values";
 
 /** Returns the id of the clone of a hot standby service. It is the default id that pcs gives to a clone. */
 export function hotStandbyCloneId(service: string): string {

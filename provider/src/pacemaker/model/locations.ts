@@ -1,10 +1,10 @@
 /** Finds the location constraints that apply to a resource, and the scores that they give to a node. */
-import { findConstraintsOn, type IndexedConstraint } from "./constraintIndex";
 import { resolvedChildren, resolveResourceIds, type Placement } from "./placement";
 import { matchesResourcePattern } from "./references";
 import { evaluateRule } from "./rule";
-import { parseScore } from "./score";
+import { parseScore } from "./values";
 import { child, children, type XmlElement } from "./xml";
+import { indexBy, type Lookup } from "./lookup";
 
 /** The parsed CIB, and the time at which its rules are evaluated. */
 export interface ConfigurationEvidence {
@@ -103,4 +103,69 @@ export function scoresOn(
       const scoreText = attribute === undefined ? rule.attributes.score : facts?.attributes.get(attribute)?.value;
       return { score: parseScore(scoreText), rule };
     });
+}
+
+// Finds the location and ticket constraints on a resource through an index, without scanning all constraints.
+
+export interface SetMember {
+  readonly id: string;
+  readonly role?: string;
+}
+
+/** Returns the references in a resource set, each with the role of the set. */
+export function setMembersOf(set: XmlElement): SetMember[] {
+  const { role } = set.attributes;
+  return children(set, "resource_ref").map(({ attributes }) => ({
+    id: attributes.id ?? "",
+    ...(role === undefined ? {} : { role }),
+  }));
+}
+
+/** A location or ticket constraint. */
+export interface IndexedConstraint {
+  readonly constraint: XmlElement;
+  /** Looks up the members of the constraint's sets by resource ID, with tags and templates resolved. */
+  readonly members: Lookup<SetMember>;
+}
+
+/** The index key for constraints with an `rsc-pattern`. It is not a valid resource ID. */
+const anyResource = "*";
+
+/**
+ * Returns the constraints that refer to a subject directly, by tag, by template or in a set, and all constraints with
+ * an `rsc-pattern`.
+ */
+export function findConstraintsOn(
+  placement: Placement,
+  name: "rsc_location" | "rsc_ticket",
+  subjects: readonly string[],
+): IndexedConstraint[] {
+  return placement
+    .memo(
+      indexConstraints,
+      placement,
+    )([...subjects, anyResource])
+    .filter(({ constraint }) => constraint.name === name);
+}
+
+function indexConstraints(placement: Placement): Lookup<IndexedConstraint> {
+  const membersIn = (constraint: XmlElement): SetMember[] =>
+    resolvedChildren(placement, constraint, "resource_set").flatMap(setMembersOf);
+  const resourcesOf = ({ id }: SetMember): string[] => resolveResourceIds(placement, id);
+  const indexed = placement.constraints
+    .filter(({ name }) => name === "rsc_location" || name === "rsc_ticket")
+    .map((constraint) => ({ constraint, members: indexBy(membersIn(constraint), resourcesOf) }));
+  return indexBy(indexed, ({ constraint }) => {
+    const { rsc, "rsc-pattern": pattern } = constraint.attributes;
+    return [
+      ...(rsc === undefined ? [] : resolveResourceIds(placement, rsc)),
+      ...(pattern === undefined ? [] : [anyResource]),
+      ...membersIn(constraint).flatMap(resourcesOf),
+    ];
+  });
+}
+
+/** Whether "pcs resource ban" or "pcs resource move" created the constraint. Such constraints are often forgotten. */
+export function isCliConstraint(id: string): boolean {
+  return id.startsWith("cli-");
 }

@@ -4,8 +4,7 @@ import { child, children, parseXml, type XmlElement } from "./xml";
 import { indexConfiguration } from "./attributes";
 import { readOperationHistory, readUnsettledUnits, type PastOperation, type UnsettledUnit } from "./history";
 import { createMemo, indexBy, type Lookup, type Memo } from "./lookup";
-import { sortByPrecedence, parseScore } from "./score";
-import { parseBoolean } from "./values";
+import { sortByPrecedence, parseScore, parseBoolean, infinityScore } from "./values";
 
 /**
  * OCF_ERR_CONFIGURED, the only exit code after which Pacemaker starts the resource on no node. Other exit codes, such
@@ -256,4 +255,22 @@ export function resolvedChildren({ byId }: Placement, parent: XmlElement, name: 
     const reference = element.attributes["id-ref"];
     return reference === undefined ? [element] : (byId.get(reference) ?? []);
   });
+}
+
+/**
+ * Returns the fail count of a resource on a node. It is the sum of the per-operation counts, such as
+ * `fail-count-web_ip#start_0`, capped at INFINITY.
+ */
+export function failCount(placement: Placement, node: NodeFacts, id: string): number {
+  const count = placement
+    .memo(
+      indexFailCounts,
+      node,
+    )([id])
+    .reduce((sum, [, { value }]) => sum + parseScore(value), 0);
+  return Math.min(count, infinityScore);
+}
+
+function indexFailCounts(node: NodeFacts): Lookup<[string, NodeAttribute]> {
+  return indexBy([...node.attributes], ([name]) => /^fail-count-([^#:]+)/.exec(name)?.slice(1) ?? []);
 }

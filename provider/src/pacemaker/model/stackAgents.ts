@@ -1,8 +1,7 @@
 /** The objects in the CIB that make up `gracePeriod` and `autoDrain` of an SmtpStack. */
-import { agentOperations, type AgentOperations, type Values } from "./agentOperations";
+import { agentOperations, isPackageAgent, packageAgent, type AgentOperations, type Values } from "./healthCheck";
 import type { Cib, Primitive } from "./cib";
 import { quorumOnly } from "./earlyTakeover";
-import { isPackageAgent, packageAgent } from "./healthCheck";
 
 /**
  * - `grace`: runs with the address, and delays a planned stop until the sessions have ended.

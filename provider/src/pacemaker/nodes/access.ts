@@ -1,5 +1,5 @@
 /** Finds out whether the hosts of a connection let us in. */
-import { withTimeoutFallback } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/promises";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { asPacemakerError, noUsableHostError, type Access, type NodeClient } from "./nodeSet";
 

@@ -1,13 +1,13 @@
 /** Asks every host of a connection what it knows of the cluster, and directs the session to the side that counts. */
-import { deferred } from "../../common/deferred";
+import { deferred, withTimeoutFallback } from "../../common/promises";
 import { PacemakerError, type ErrorKind } from "../../common/errors";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
-import { findReportedAddressFault, type HostReport } from "../model/hostReport";
-import { joinReports, type JointView } from "../model/jointView";
+import { findReportedAddressFault, joinReports, type HostReport, type JointView } from "../model/jointView";
 import type { Host } from "../../ssh/exec";
 import type { ClusterNode } from "./clusterNode";
-import { askMachine } from "./machineReport";
 import { asPacemakerError, identifyNode, noUsableHostError, readPartitionStatus, type NodeClient } from "./nodeSet";
+import { CorosyncConf, type CorosyncNode } from "../model/corosync/conf";
+import { parseAddresses, showAddressesCommand } from "../model/network";
 
 /** corosync answers within milliseconds. One that is silent for longer than this has lost its membership. */
 const corosyncSeconds = 5;
@@ -140,4 +140,53 @@ async function askCorosync(host: Host): Promise<Pick<HostReport, "quorum" | "isC
   } catch (error) {
     return { isCorosyncHung: error instanceof PacemakerError && error.kind === "timeout" };
   }
+}
+
+// Asks a host for what it can tell without the cluster: its name, its addresses, and those that corosync expects.
+
+type MachineReport = Pick<HostReport, "hostName" | "addresses" | "corosyncNodes" | "unnamedAddresses">;
+
+/** A file that is missing or that the login user may not read adds no line. A key in corosync.conf stays on the node. */
+const machineScript = `PATH=$PATH:/usr/sbin:/sbin; uname -n && ${showAddressesCommand.join(" ")} || exit
+echo
+sed '/^[[:space:]]*key[[:space:]]*:/d; s/^/conf /' /etc/corosync/corosync.conf 2>/dev/null
+echo
+sed 's/^/unnamed /' /var/lib/pulumi-pacemaker/cluster/unnamed 2>/dev/null
+exit 0`;
+
+async function askMachine(host: Host): Promise<MachineReport> {
+  const { code, stdout } = await host.exec(["/bin/sh", "-c", machineScript], { rights: "login", reads: true });
+  if (code !== 0) return {};
+  const [hostName, ...lines] = stdout.split("\n");
+  const valuesOf = (name: string): string[] =>
+    lines.filter((line) => line.startsWith(`${name} `)).map((line) => line.slice(name.length + 1));
+  return {
+    hostName,
+    addresses: parseAddresses(lines.filter((line) => !/^(conf|unnamed) /.test(line)).join("\n")),
+    corosyncNodes: parseNodes(valuesOf("conf").join("\n")),
+    unnamedAddresses: valuesOf("unnamed"),
+  };
+}
+
+function parseNodes(conf: string): CorosyncNode[] | undefined {
+  try {
+    return new CorosyncConf(conf).nodes;
+  } catch {
+    return undefined;
+  }
+}
+
+/** How long an optional question waits for a host that may be down. */
+const optionalMs = 5000;
+
+/** Asks all hosts in parallel. One that fails or is slow has only its address in its report. */
+export function askAllMachines({ connection, nodes }: NodeClient): Promise<HostReport[]> {
+  const ask = async (address: string): Promise<HostReport> => {
+    const asking = nodes
+      .open(connection, address)
+      .then(askMachine)
+      .catch(() => ({}));
+    return { address, ...(await withTimeoutFallback(scaleLimit(connection, optionalMs), asking, () => ({}))) };
+  };
+  return Promise.all(connection.hosts.map(ask));
 }

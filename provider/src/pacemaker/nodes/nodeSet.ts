@@ -16,7 +16,7 @@ import { printable } from "../../common/toolOutput";
 import { formatArgvForMessage } from "../../ssh/command";
 import type { ClusterIdentity } from "../model/identity";
 import { guardCibSecrets, withPrintableReasons } from "./cibSecrets";
-import { withTimeoutFallback } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/promises";
 
 /** The result of connecting to one host: its cluster node, or the error. */
 export type HostAttempt =

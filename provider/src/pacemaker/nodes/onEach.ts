@@ -1,5 +1,5 @@
 /** Runs work on all hosts of a connection in parallel. */
-import { withTimeoutFallback } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/promises";
 import { scaleLimit } from "../../common/timeoutFactor";
 import type { ClusterNode } from "./clusterNode";
 import { connectToHost, isNodeLostError, findNodeByName, connectToAllHosts, type NodeClient } from "./nodeSet";

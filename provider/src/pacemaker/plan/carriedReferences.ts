@@ -9,7 +9,7 @@ import { asTemporaryConstraint } from "../model/constraints";
 import { hotStandbyCloneId } from "../model/hotStandby";
 import { isFalse, parsePlacement } from "../model/placement";
 import { mapResourceIds, type Reference } from "../model/references";
-import { infinityScore, parseScore } from "../model/score";
+import { infinityScore, parseScore } from "../model/values";
 import { renderXml } from "../model/xml";
 import { replaceConstraint, writeTag, type PcsCommand } from "../pcs/commands";
 import { assertNoProblems } from "./refusals";

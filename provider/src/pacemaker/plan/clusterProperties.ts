@@ -1,7 +1,7 @@
 /** Plans changes to cluster properties. */
 import { refusedChange } from "../../common/errors";
 import type { Cib } from "../model/cib";
-import { parseDuration } from "../model/duration";
+import { parseDuration, isDurationAttribute, sameValue } from "../model/values";
 import {
   findProperty,
   acceptsNewPropertyNames,
@@ -9,7 +9,6 @@ import {
   withoutOverriddenProperties,
 } from "../model/propertyNames";
 import { bootstrapPropertySetId, propertySets, unconditionalValues, type SettingSet } from "../model/settings";
-import { isDurationAttribute, sameValue } from "../model/values";
 import { deleteByXPath, modifySectionSet, setProperties, type PcsCommand } from "../pcs/commands";
 import { planOwnedValues, type DeclaredValues, type OwnedValues, type ValueChanges } from "./values";
 import { unusedId } from "../model/cibEdits";

@@ -1,10 +1,9 @@
 /** Plans the creation, update and deletion of a set of resource defaults or operation defaults. */
 import type { Cib } from "../model/cib";
 import { describeDifference } from "../model/secrets";
-import { sameRuleText, formatRule } from "../model/ruleText";
-import { parseScore } from "../model/score";
+import { sameRuleText, formatRule } from "../model/ruleLanguage";
+import { parseScore, sameValue, type Values } from "../model/values";
 import { configurationOf, parseSettingSet, type SettingSet } from "../model/settings";
-import { sameValue, type Values } from "../model/values";
 import { child, children } from "../model/xml";
 import {
   createDefaults,

@@ -1,8 +1,7 @@
 /** Matches declared monitors to the recurring monitor operations in the CIB. A resource has one monitor per role. */
 import { refusedChange } from "../../common/errors";
 import type { ConfiguredOperation, Primitive } from "../model/cib";
-import { parseDuration } from "../model/duration";
-import { normalizeRole, type Values } from "../model/values";
+import { parseDuration, normalizeRole, type Values } from "../model/values";
 
 /** The roles that a monitor can have, as current versions of Pacemaker spell them. */
 const monitorRoles = ["Started", "Stopped", "Promoted", "Unpromoted"];

@@ -2,8 +2,7 @@
 import { refusedChange } from "../../common/errors";
 import type { Cib, ConfiguredOperation, Primitive } from "../model/cib";
 import { describeDifference } from "../model/secrets";
-import { sameDuration } from "../model/duration";
-import { sameValue, readDeclared, type Values } from "../model/values";
+import { sameDuration, sameValue, readDeclared, type Values } from "../model/values";
 import { unusedId, roleNameTranslator } from "../model/cibEdits";
 import { renderXml, type XmlElement } from "../model/xml";
 import {
@@ -26,6 +25,7 @@ import {
   sameRole,
   withDefaultIntervals,
 } from "./monitors";
+import { testsAtLevel } from "../model/healthCheck";
 
 /** The attributes of an operation as a program passes them, before they are converted to strings. */
 type InputValues = Readonly<Record<string, string | number | boolean>>;
@@ -475,4 +475,9 @@ export function readTimeouts(primitive: Primitive, declared: Timeouts | undefine
 export function readMonitorInterval(primitive: Primitive, declared: string): string {
   const actual = findMonitor(primitive)?.interval ?? "0s";
   return sameDuration(actual, declared) ? declared : actual;
+}
+
+/** Whether the primitive is a health check with `acceptsMail`. */
+export function checksIntake(check: Primitive | undefined): boolean {
+  return check?.operations.some((operation) => testsAtLevel(Number(checkLevelOf(operation))).acceptsMail) ?? false;
 }

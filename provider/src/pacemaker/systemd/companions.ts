@@ -1,11 +1,22 @@
 /**
- * Warns of the side effects on other units when a service is started, or is disabled so that only Pacemaker starts it.
+ * Warns of the other units that a service affects, and of those that can start or stop it outside Pacemaker's control.
  */
-import { parseInstallSection, type InstallSection, type Unit } from "../model/unit";
+import {
+  parseInstallSection,
+  fullUnitName,
+  describeStartLink,
+  linksAfterDisable,
+  findOutsideStart,
+  startLinkRemedy,
+  type InstallSection,
+  type Unit,
+  type OutsideStart,
+} from "../model/unit";
 import type { Warn } from "../../common/reporter";
 import type { ClusterNode } from "../nodes/clusterNode";
 import { filterActiveUnits, inspectUnit, systemctl } from "./inspect";
 import { passiveUnitPattern } from "./bootLinks";
+import type { UnitNames } from "./managedUnits";
 
 /** The units that can start the service on a node: its wrappers first, and its own unit last. */
 export interface NodeStarters {
@@ -88,4 +99,112 @@ export async function readInstallSection(
 ): Promise<InstallSection> {
   const { stdout } = await clusterNode.host.exec([systemctl, "cat", "--", name], { reads: true });
   return parseInstallSection(stdout);
+}
+
+// Warns of units that can start a service outside Pacemaker's control, even after it is stopped and disabled.
+
+export interface UnitStart {
+  readonly start: OutsideStart;
+  /** The full name of the unit that is started: the service, or its wrapper. */
+  readonly unit: string;
+}
+
+/** Logs one warning for each way in which systemd can still start the service, with the nodes that it applies to. */
+export async function warnOfOutsideStarts(
+  resource: string,
+  startersByNode: readonly NodeStarters[],
+  tell: Warn,
+): Promise<void> {
+  const byNode = await Promise.all(
+    startersByNode.flatMap(({ clusterNode, starters }) =>
+      starters.map(async (unit) => ({
+        node: clusterNode.node,
+        unitStarts: await findOutsideStarts(clusterNode, unit, starters),
+      })),
+    ),
+  );
+  const grouped = new Map<string, UnitStart & { nodes: Set<string> }>();
+  for (const { node, unitStarts } of byNode)
+    for (const unitStart of unitStarts) {
+      const key = unitStart.start.disable ?? JSON.stringify(unitStart);
+      const nodes = grouped.get(key)?.nodes ?? new Set();
+      grouped.set(key, { ...unitStart, nodes: nodes.add(node) });
+    }
+  for (const { start, unit, nodes } of grouped.values()) {
+    const nodeList = [...nodes].sort().join(", ");
+    if (start.disable === undefined)
+      tell(
+        resource,
+        `systemd can still start its unit on ${nodeList}, outside the cluster's control: ${describeStartLink(start, unit)}. ` +
+          startLinkRemedy(start, unit),
+      );
+    else
+      tell(
+        resource,
+        `its unit can still be started by ${start.by} on ${nodeList}, outside the cluster's control. ` +
+          `Run "systemctl disable ${start.disable}" there to prevent this.`,
+      );
+  }
+}
+
+/**
+ * Finds the ways in which other units can still start `unit` on a node after it is disabled.
+ *
+ * @param inspected units that have already been read from the node
+ */
+async function findOutsideStarts(
+  clusterNode: ClusterNode,
+  unit: Unit,
+  inspected: readonly Unit[],
+): Promise<UnitStart[]> {
+  const isUpheld = unit.startLinks.some(({ setting }) => setting === "Upholds");
+  const upheldByInstall = isUpheld && unit.isEnabled ? (await readInstallSection(clusterNode, unit)).upheldBy : [];
+  const starts = await Promise.all(
+    linksAfterDisable(unit, upheldByInstall)
+      // Skip targets that want a static unit: `findUnit` has a separate warning for them.
+      .filter(
+        ({ by, setting }) => !(unit.isStatic && by.endsWith(".target") && ["Wants", "Requires"].includes(setting)),
+      )
+      .map(async (link) => {
+        const other =
+          inspected.find(({ names }) => names.includes(link.by)) ?? (await inspectUnit(clusterNode, link.by));
+        return findOutsideStart(unit, link, other);
+      }),
+  );
+  return starts.flatMap((start) => (start ? [{ start, unit: fullUnitName(unit.name) }] : []));
+}
+
+/**
+ * Warns of services whose stop also stops this unit, as `postfix` stops `postfix@mx` on Debian 13. Pacemaker notices
+ * that only at its next monitor operation. Wrappers and services that are not in use are not reported.
+ *
+ * `ownUnits` holds the units that start and stop together with this unit. `managed` holds the units that other cluster
+ * resources manage.
+ */
+export async function warnOfPartOfUnits(
+  resource: string,
+  nodeUnits: readonly { readonly clusterNode: ClusterNode; readonly unit: Unit }[],
+  { ownUnits, managed }: Record<"ownUnits" | "managed", UnitNames>,
+  tell: Warn,
+): Promise<void> {
+  const nodesByUnit = new Map<string, string[]>();
+  await Promise.all(
+    nodeUnits.flatMap(({ clusterNode, unit }) =>
+      unit.partOf
+        .filter((name) => name.endsWith(".service") && !ownUnits.has(name))
+        .map(async (name) => {
+          const other = await inspectUnit(clusterNode, name);
+          const isUsed = other.isActive || other.isEnabled || other.names.some((otherName) => managed.has(otherName));
+          if (isUsed && !other.isWrapper) nodesByUnit.set(name, [...(nodesByUnit.get(name) ?? []), clusterNode.node]);
+        }),
+    ),
+  );
+  const unit = fullUnitName(nodeUnits[0]!.unit.name);
+  for (const [name, nodes] of nodesByUnit)
+    tell(
+      resource,
+      `systemd stops ${unit} whenever ${name} stops (PartOf= in its [Unit] section, on ` +
+        `${nodes.sort().join(", ")}), even if Pacemaker or an upgrade stops ${name}. It then stays stopped until Pacemaker's next monitor ` +
+        `operation. To remove this dependency, put a copy of its unit file without that line into /etc/systemd/system on each node.`,
+    );
 }

@@ -1,4 +1,4 @@
-/** Stops and disables a service's systemd units on the nodes, so that only Pacemaker starts the service. */
+/** Stops and disables a service's systemd units on the nodes, so that only Pacemaker starts it, and rolls that back. */
 import { posix } from "node:path";
 import { PacemakerError } from "../../common/errors";
 import { fullUnitName } from "../model/unit";
@@ -6,9 +6,10 @@ import type { ClusterNode } from "../nodes/clusterNode";
 import { inspectUnit, systemctl } from "./inspect";
 import type { StarterUnit } from "./bootLinks";
 import { isNodeLostError, type NodeClient } from "../nodes/nodeSet";
-import type { UnitChange } from "./restore";
 import type { UnitOnNodes } from "./findUnit";
 import { quoteOutput } from "../../common/toolOutput";
+import { quoteArgv } from "../../common/quote";
+import { groupEntries } from "../../common/groups";
 
 /** How long a unit may take to stop. systemd's own default is 90 seconds. */
 const stopTimeoutSeconds = 120;
@@ -158,4 +159,74 @@ export async function stopWrappersAlone({ unit, starters }: UnitOnNodes, runsOn:
       if (runsOn.has(node) && isWrapper && isActive && instance?.partOf.includes(fullUnitName(name)))
         await host.exec([systemctl, "stop", "--job-mode=ignore-dependencies", fullUnitName(name)], { rights: "root" });
   }
+}
+
+/** A record of a unit that was stopped or disabled on a node. */
+export interface UnitChange {
+  readonly clusterNode: ClusterNode;
+  /** The unit's name, without ".service". */
+  readonly name: string;
+  readonly wasEnabled: boolean;
+  /** Whether the unit was running and we stopped it. */
+  readonly wasStopped: boolean;
+  readonly environment?: Readonly<Record<string, string>>;
+}
+
+/** How long a unit may take to start. systemd's own default is 90 seconds. */
+const startTimeoutSeconds = 120;
+
+/**
+ * Enables and starts the units again, as they were before they were changed.
+ *
+ * @returns the changes that could not be rolled back
+ */
+export async function restoreUnits(changes: readonly UnitChange[]): Promise<UnitChange[]> {
+  const failed = await Promise.all(changes.map(async (change) => ((await restoreUnit(change)) ? [] : [change])));
+  return failed.flat();
+}
+
+/** Rolls back one change, and returns whether the unit is in its previous state. */
+async function restoreUnit(change: UnitChange): Promise<boolean> {
+  const { clusterNode, name, environment } = change;
+  try {
+    await clusterNode.host
+      .exec(restoreCommand(change), {
+        rights: "root",
+        timeoutSeconds: startTimeoutSeconds,
+        ...(environment ? { environment } : {}),
+      })
+      // Ignore errors: the inspection below shows whether the command took effect.
+      .catch(() => undefined);
+    const unit = await inspectUnit(clusterNode, name);
+    return (unit.isEnabled || !change.wasEnabled) && (unit.isActive || !change.wasStopped);
+  } catch {
+    return false;
+  }
+}
+
+function restoreCommand({ name, wasEnabled, wasStopped }: UnitChange): string[] {
+  return [
+    systemctl,
+    wasEnabled ? "enable" : "start",
+    ...(wasEnabled && wasStopped ? ["--now"] : []),
+    `${name}.service`,
+  ];
+}
+
+/**
+ * Formats the commands that roll back the changes, such as `"systemctl enable --now postfix.service" on node-01,
+ * node-02`.
+ */
+export function formatRestoreCommands(changes: readonly UnitChange[]): string {
+  return formatWithNodes(changes, (change) => `"systemctl ${quoteArgv(restoreCommand(change).slice(1))}"`);
+}
+
+/** Formats the changed units with their nodes, such as `postfix on node-01, node-02`. */
+export function formatChangedUnits(changes: readonly UnitChange[]): string {
+  return formatWithNodes(changes, ({ name }) => name);
+}
+
+function formatWithNodes(changes: readonly UnitChange[], textOf: (change: UnitChange) => string): string {
+  const nodes = groupEntries(changes.map((change) => [textOf(change), change.clusterNode.node]));
+  return [...nodes].map(([name, names]) => `${name} on ${names.sort().join(", ")}`).join("; ");
 }

@@ -3,20 +3,16 @@ import { PacemakerError, refusedChange } from "../../common/errors";
 import type { Cib } from "../model/cib";
 import { managesAnyUnit, listUnitManagers } from "../model/managers";
 import type { ClusterStatus } from "../model/status";
-import { fullUnitName, wrappedInstances, shortUnitName, type Unit } from "../model/unit";
+import { fullUnitName, wrappedInstances, shortUnitName, isService, type Unit } from "../model/unit";
 import { ignoreWarning, type Warn } from "../../common/reporter";
 import type { ClusterNode } from "../nodes/clusterNode";
 import type { NodeClient } from "../nodes/nodeSet";
-import { warnOfUnitSideEffects } from "./companions";
-import { inspectUnit } from "./inspect";
+import { warnOfUnitSideEffects, warnOfOutsideStarts, warnOfPartOfUnits } from "./companions";
+import { inspectUnit, keepRegisteredInstance, resolveUnit, type NodeUnit } from "./inspect";
 import { findUnitsStoppedWith, protectDependentUnits, withAffectedUnits, type StarterUnit } from "./bootLinks";
-import { findUnitsOfOtherResources, type UnitNames } from "./managedUnits";
-import { assertNoSecondManager, warnOfLikelyManagers } from "./managers";
+import { findUnitsOfOtherResources, assertNoSecondManager, warnOfLikelyManagers, type UnitNames } from "./managedUnits";
 import { findOnlineNodes } from "../nodes/online";
-import { warnOfOutsideStarts } from "./outsideStarts";
-import { warnOfPartOfUnits } from "./stoppedWith";
-import { isService } from "../model/unitStarters";
-import { keepRegisteredInstance, resolveUnit, type NodeUnit } from "./resolveUnit";
+import { queryNodes } from "../nodes/onEach";
 
 /** A declared systemd unit, as it was resolved on the cluster's nodes. */
 export interface UnitOnNodes {
@@ -254,4 +250,19 @@ function createStopPredicate(
   const isUnmanaged = existsInCib && (status.maintenance || managed === false);
   const managesUnit = isManagedBy(cib, resource, names);
   return (node) => !isUnmanaged && !(managesUnit && nodes.includes(node));
+}
+
+/** Returns, by online node that has any, the enabled ones among the unit and its wrappers. */
+export async function findEnabledUnits(
+  session: NodeClient,
+  { nodes }: ClusterStatus,
+  name: string,
+): Promise<Map<string, string[]>> {
+  const online = nodes.filter((node) => node.online).map((node) => node.name);
+  const byNode = await queryNodes(session, online, async (clusterNode) => {
+    const unit = await inspectUnit(clusterNode, name);
+    const starters = await findStarterUnits({ clusterNode, declaredUnit: unit, unit });
+    return starters.filter(({ isEnabled }) => isEnabled).map((starter) => fullUnitName(starter.name));
+  });
+  return new Map([...byNode].filter(([, units]) => units.length > 0));
 }

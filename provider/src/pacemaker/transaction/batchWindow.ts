@@ -1,10 +1,43 @@
 /**
- * Decides how long a transaction waits for more changes. Pulumi creates or updates a resource soon after it checks it,
- * and sends a program's resources in quick succession, so a short wait lets them share one transaction.
+ * Decides how long a transaction waits for more changes, and lets a change reserve a slot in it. Pulumi creates or
+ * updates a resource soon after it checks it, and sends a program's resources in quick succession, so a short wait lets
+ * them share one transaction.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { batchWindowMs } from "./batchSlots";
 import type { BatchWindow, ClusterWriter } from "./writer";
+import { deferred, withTimeoutFallback } from "../../common/promises";
+import type { BatchSlot } from "./plan";
+import { warmUpPcsRunner } from "./stageOnNode";
+
+/** How long a transaction waits for further changes. This is roughly the cost of running another transaction. */
+export const batchWindowMs = 500;
+
+/** Reserves a slot, so that changes that are ready wait briefly for the caller's change and share a transaction. */
+export function reserveBatchSlot({ queue }: ClusterWriter): BatchSlot {
+  const slots = queue.reservedSlots;
+  const { promise, resolve } = deferred();
+  const slot: BatchSlot = {
+    ended: promise,
+    end() {
+      slots.delete(slot);
+      resolve();
+    },
+  };
+  slots.add(slot);
+  return slot;
+}
+
+/** Waits up to `batchWindowMs` for the reserved slots to be released. Each slot is waited for only once. */
+export async function awaitReservedSlots(session: ClusterWriter): Promise<void> {
+  const slots = session.queue.reservedSlots;
+  if (slots.size === 0) return;
+  // Use the wait to start the pcs runner.
+  await warmUpPcsRunner(session);
+  const reserved = [...slots];
+  // Drop the reservations, so that a slow change delays only this transaction and not every later one.
+  slots.clear();
+  await withTimeoutFallback(batchWindowMs, Promise.all(reserved.map(({ ended }) => ended)), () => undefined);
+}
 
 /** The maximum total time that a transaction waits while further changes keep starting. */
 const maxBatchWaitMs = 30_000;

@@ -1,9 +1,9 @@
 /** Defines a pending change to the CIB, resolves or rejects it, and runs the pre-commit hooks of a batch. */
-import { withTimeoutFallback } from "../../common/deferred";
+import { withTimeoutFallback } from "../../common/promises";
 import { PacemakerError } from "../../common/errors";
-import type { Observation } from "../cib/observation";
-import { batchWindowMs } from "./batchSlots";
-import { runPreCommitHook, rollBackPreCommitHook } from "./preCommit";
+import type { Observation } from "../cib/cibReader";
+import { batchWindowMs } from "./batchWindow";
+import { runPreCommitHook, rollBackPreCommitHook } from "./plan";
 import type { Change, ClusterWriter } from "./writer";
 
 /**

@@ -1,14 +1,14 @@
 /** Pushes a staged diff to the live CIB as a compare-and-swap. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { deferred } from "../../common/deferred";
+import { deferred } from "../../common/promises";
 import { PacemakerError } from "../../common/errors";
-import { parseCibHeader } from "../model/cib";
+import { parseCibHeader, type Cib } from "../model/cib";
 import { cibStartTag, versionedPatch } from "../model/patch";
 import { parseToolOutput, runClusterCommand } from "../nodes/nodeSet";
 import { commandError } from "../nodes/refusal";
-import { cibadmin, dcQueryOptions, type ClusterReader } from "../cib/cibReader";
-import type { Observation } from "../cib/observation";
-import { nextAdminEpoch } from "./adminEpoch";
+import { cibadmin, dcQueryOptions, type ClusterReader, type Observation } from "../cib/cibReader";
+import { mentionsGateMark } from "../marks/gate";
+import { gatesOf } from "../model/gate";
 
 /** CRM_EX_OLD: the exit code of cibadmin if a patch was computed for another version of the CIB. */
 const exitOldCib = 103;
@@ -97,4 +97,17 @@ export async function waitForPush(
     sleep(timeoutMs, undefined, { signal: AbortSignal.any([signal, timerAbort.signal]) }).catch(() => undefined),
   ]);
   timerAbort.abort();
+}
+
+// Without quorum, each side of a split has a configuration of its own, and the higher version wins when they meet. So
+// each change of a cluster with a gate raises `admin_epoch`, the first part of that version, to the time of the change.
+// This includes a cluster that seems whole, because a node is missed only some time after it has stopped listening.
+
+/** Pacemaker stores `admin_epoch` in 32 bits. From this date, the seconds last until 2093. */
+const firstSecond = Date.UTC(2025, 0, 1) / 1000;
+
+/** Returns the `admin_epoch` that a diff has to set, or undefined if the cluster neither has nor gets a gate. */
+export function nextAdminEpoch(cib: Cib, diff: string, now: number): number | undefined {
+  const isGated = mentionsGateMark(cib.text) || mentionsGateMark(diff) || gatesOf(cib).length > 0;
+  return isGated ? Math.max(cib.version.adminEpoch + 1, Math.floor(now / 1000) - firstSecond) : undefined;
 }

@@ -1,6 +1,6 @@
 #!/bin/sh
 # The functions of a staging script. stage.ts sets the variables in capitals, writes the files and defines runCommands.
-# stagingOutput.ts parses the sections that are printed.
+# stage.ts parses the sections that are printed.
 : >"${work:?}/in"
 
 section() { printf '%s %s %s\n' "$BOUNDARY" "$1" "$2"; cat "$work/out" "$work/err"; }

@@ -1,16 +1,25 @@
 /** Applies changes to the CIB in batched transactions: observe, plan, stage on a copy, verify, and push. */
-import { deferred, withTimeoutFallback } from "../../common/deferred";
+import { deferred, withTimeoutFallback } from "../../common/promises";
 import { PacemakerError, errorMessage } from "../../common/errors";
-import { observe, observeRecent, type ClusterReader } from "../cib/cibReader";
-import type { Observation } from "../cib/observation";
+import { observe, observeRecent, type ClusterReader, type Observation } from "../cib/cibReader";
 import type { ChangeOptions, Plan } from "./plan";
 import { push, refreshCibVersion } from "./push";
 import { deprioritizeNode } from "../nodes/nodeSet";
-import { sectionsRelevantToDiff } from "../model/diffScope";
-import { recordCreatedObject, claimLostCreates, warnOfReplayedCreate } from "./replay";
-import { warmUpPcsRunner } from "./stageOnNode";
-import { awaitReservedSlots, batchWindowMs } from "./batchSlots";
-import { stageOnAnyNode, type StagingAttempt } from "./stageOnAnyNode";
+import { sectionsRelevantToDiff } from "../model/patch";
+import {
+  recordCreatedObject,
+  claimLostCreates,
+  warnOfReplayedCreate,
+  blockedChanges,
+  blockChange,
+  isChangeBlocked,
+  unblockChange,
+  orderCommands,
+  planBatch,
+  type PlannedChange,
+} from "./batchPlan";
+import { warmUpPcsRunner, stageOnAnyNode, type StagingAttempt } from "./stageOnNode";
+import { awaitReservedSlots, batchWindowMs, awaitBatchWindow } from "./batchWindow";
 import {
   resolveChange,
   hookDependsOn,
@@ -20,16 +29,6 @@ import {
   runningMemberChecks,
   type ChangeQueue,
 } from "./changes";
-import { awaitBatchWindow } from "./batchWindow";
-import {
-  blockedChanges,
-  blockChange,
-  isChangeBlocked,
-  unblockChange,
-  orderCommands,
-  planBatch,
-  type PlannedChange,
-} from "./batchPlan";
 import type { TransactionQueue, Change, ClusterWriter } from "./writer";
 
 /** How many times a change is planned before it fails because other writers keep changing the configuration. */
@@ -332,7 +331,7 @@ async function pushWithRetry(
       // `observe` fails over to another node if this one was lost.
       (await observe(session));
     const [currentCib, plannedCib] = [observation.cib, planned.cib];
-    // A different admin_epoch means that an administrator has replaced the whole configuration, or see adminEpoch.ts.
+    // A different admin_epoch means that an administrator has replaced the whole configuration, or see push.ts.
     if (
       currentCib.version.adminEpoch !== plannedCib.version.adminEpoch ||
       sectionsRelevantToDiff(currentCib, diff) !== sectionsRelevantToDiff(plannedCib, diff)

@@ -1,9 +1,7 @@
 /** The state of `transact`: the pending changes and the conditions that they wait for. */
-import { KeyedMutex } from "../../common/keyedMutex";
-import type { ClusterReader } from "../cib/cibReader";
-import type { Observation } from "../cib/observation";
-import type { BatchSlot, Plan, ChangeOptions } from "./plan";
-import type { PreCommitResult } from "./preCommit";
+import { KeyedMutex } from "../../common/promises";
+import type { ClusterReader, Observation } from "../cib/cibReader";
+import type { BatchSlot, Plan, ChangeOptions, PreCommitResult } from "./plan";
 
 /** What it takes to change the CIB. Only changes that are submitted with the same object share a transaction. */
 export interface ClusterWriter extends ClusterReader {

@@ -1,7 +1,7 @@
 /** The Clone resource type, which runs a primitive or a group (its "content") on several nodes. */
 import type { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observeRecent, observeShared, type Observation } from "../../pacemaker/cib/cibReader";
 import type { Plan } from "../../pacemaker/transaction/plan";
 import { cleanUpFailures, cleanUpFailedInstances, cleanUpBlocked } from "../../engine/changes/member";
 import { abandonContainer, reclaimContainer } from "../../engine/changes/marks/abandonedGroup";
@@ -15,7 +15,6 @@ import { waitForClone, findCloneInstances, findMisconfiguredProbes } from "../..
 import { cleanUpResource } from "../../pacemaker/cib/cleanUp";
 import { waitForStart } from "../../engine/waits/start";
 import { previewChange } from "../../engine/preview/changePreview";
-import { observeRecent, observeShared } from "../../pacemaker/cib/cibReader";
 import { transact } from "../../pacemaker/transaction/transact";
 import { refusedChange } from "../../common/errors";
 import { clonedPrimitives, type Cib } from "../../pacemaker/model/cib";

@@ -1,7 +1,7 @@
 /** Checks a FloatingIp before a change, and after it has started. */
 import { checkAddresses } from "../../engine/waits/serviceCheck";
 import type { StartedResources } from "../../engine/waits/start";
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import { asStrings } from "../../engine/lifecycle/schema";
 import { primitivesDeclared } from "../../engine/manifest/queries";
 import { hasStickiness } from "../../pacemaker/marks/stickiness";
@@ -14,8 +14,7 @@ import {
 } from "../../pacemaker/model/addresses";
 import type { Cib } from "../../pacemaker/model/cib";
 import { networkKey, sameAddress } from "../../pacemaker/model/network";
-import { sameOption } from "../../pacemaker/model/options";
-import { parsePrefix } from "../../pacemaker/model/values";
+import { sameOption, parsePrefix } from "../../pacemaker/model/values";
 import { withoutDroppedGateMarks } from "../../engine/changes/gate";
 import type { DeclaredPrimitive } from "../../pacemaker/plan/primitive";
 import { assertAgentAcceptsOptions } from "../../inspect/preflight/agents";

@@ -1,6 +1,6 @@
 /** The input `waitForFencing: false` of a FloatingIp: its checks, its meta attribute and its mark. */
 import { readVotes } from "../../pacemaker/nodes/votes";
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import { transact } from "../../pacemaker/transaction/transact";
 import { refusedChange } from "../../common/errors";
 import { asStrings } from "../../engine/lifecycle/schema";

@@ -4,7 +4,7 @@ import { asStrings } from "../../engine/lifecycle/schema";
 import { findAddressNode, surveyIfNew } from "../../engine/lifecycle/servingNode";
 import { isInNetworkNamespace } from "../../pacemaker/model/addresses";
 import type { Cib } from "../../pacemaker/model/cib";
-import { findTakeoverProblem } from "../../pacemaker/model/heldAddresses";
+import { findTakeoverProblem } from "../../pacemaker/model/reservedAddresses";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { previewTakeover, type NewResource } from "../primitive/takeover";
 

@@ -1,6 +1,5 @@
 /** Creates and updates a ResourceGroup. */
-import { observeRecent } from "../../pacemaker/cib/cibReader";
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observeRecent, type Observation } from "../../pacemaker/cib/cibReader";
 import { stagedMark } from "../../pacemaker/model/markNames";
 import { reclaimContainer } from "../../engine/changes/marks/abandonedGroup";
 import { cleanUpFailedInstances, cleanUpFailures, cleanUpBlocked } from "../../engine/changes/member";

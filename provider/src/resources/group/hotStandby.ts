@@ -3,7 +3,7 @@
  * service, runs in a clone on every node, and constraints bind the addresses to that clone. Each service that it
  * requires runs in a clone too.
  */
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observeRecent, type Observation } from "../../pacemaker/cib/cibReader";
 import type { ChangeOptions } from "../../pacemaker/transaction/plan";
 import { cleanUpFailures, cleanUpBlocked } from "../../engine/changes/member";
 import { warnAboutLostReferences } from "../../engine/changes/references";
@@ -13,7 +13,6 @@ import { findActiveNode } from "../../engine/waits/activeNode";
 import { nodesRunningService, waitForHotStandby } from "../../engine/waits/hotStandby";
 import { findCommonStartedNode, type StartedResources } from "../../engine/waits/start";
 import { cleanUpResource } from "../../pacemaker/cib/cleanUp";
-import { observeRecent } from "../../pacemaker/cib/cibReader";
 import { transact } from "../../pacemaker/transaction/transact";
 import type { Cib } from "../../pacemaker/model/cib";
 import { describeDifference } from "../../pacemaker/model/secrets";

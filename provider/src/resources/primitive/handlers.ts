@@ -1,6 +1,6 @@
 /** The Primitive resource type: a cluster resource with any OCF, systemd, LSB or service agent. */
 import { z } from "zod";
-import { assertNoSecondManager } from "../../pacemaker/systemd/managers";
+import { assertNoSecondManager } from "../../pacemaker/systemd/managedUnits";
 import { findActiveNode } from "../../engine/waits/activeNode";
 import { assertOptionsMatchMetadata, findReloadableOptions } from "../../inspect/preflight/agents";
 import { type ClusterReader, observeShared } from "../../pacemaker/cib/cibReader";

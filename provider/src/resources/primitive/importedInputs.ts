@@ -1,8 +1,7 @@
 /** Converts parts of a primitive in the CIB to inputs, for `pulumi import`. */
 import type { Properties } from "../../engine/manifest/inputs";
 import type { Primitive } from "../../pacemaker/model/cib";
-import { toTypedValues } from "../../pacemaker/model/typedValues";
-import type { Values } from "../../pacemaker/model/values";
+import { toTypedValues, type Values } from "../../pacemaker/model/values";
 
 /**
  * Returns the imported inputs that FloatingIp and SystemdResource have in common. `monitorInterval` is a placeholder,

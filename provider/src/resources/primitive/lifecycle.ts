@@ -3,7 +3,7 @@
  * CIB.
  */
 import { isDeepStrictEqual } from "node:util";
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observeRecent, observeShared, type Observation } from "../../pacemaker/cib/cibReader";
 import type { Plan } from "../../pacemaker/transaction/plan";
 import type { CommonInputs } from "../../engine/manifest/inputs";
 import { cleanUpBlocked, recordAppliedMember, prepareMember, cleanUpAfterChange } from "../../engine/changes/member";
@@ -18,7 +18,6 @@ import { waitForClone } from "../../engine/waits/clone";
 import { waitForStart, type StartedResources } from "../../engine/waits/start";
 import { waitForMember } from "../../engine/waits/hotStandby";
 import { warmUpConnections } from "../../engine/preview/warmUp";
-import { observeRecent, observeShared } from "../../pacemaker/cib/cibReader";
 import { transact } from "../../pacemaker/transaction/transact";
 import { refusedChange } from "../../common/errors";
 import type { Cib } from "../../pacemaker/model/cib";

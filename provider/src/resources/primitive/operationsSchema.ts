@@ -1,7 +1,7 @@
 /** The schema of the `operations` input of a Primitive and of a StonithDevice. */
 import { z } from "zod";
 import type { Properties } from "../../engine/manifest/inputs";
-import { isPcsDuration, parseDuration } from "../../pacemaker/model/duration";
+import { isPcsDuration, parseDuration } from "../../pacemaker/model/values";
 import { canonicalMonitorRole, isProbe } from "../../pacemaker/plan/monitors";
 import type { Operations } from "../../pacemaker/plan/operations";
 import {

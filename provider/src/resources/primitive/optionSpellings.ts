@@ -6,7 +6,7 @@
  */
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import type { Primitive } from "../../pacemaker/model/cib";
-import { respelledOptions, sameOption } from "../../pacemaker/model/options";
+import { respelledOptions, sameOption } from "../../pacemaker/model/values";
 import { optionsKeepingCibSpelling, readAttributes } from "../../pacemaker/plan/primitive";
 import { asStrings } from "../../engine/lifecycle/schema";
 

@@ -1,8 +1,7 @@
 /** The resource type behind `ClusterProperties`. */
 import type { z } from "zod";
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observeShared, type Observation } from "../../pacemaker/cib/cibReader";
 import { assertValidClusterProperties } from "../../inspect/preflight/properties";
-import { observeShared } from "../../pacemaker/cib/cibReader";
 import { namedMark } from "../../pacemaker/marks/owner";
 import { findProperty, propertyNames, withoutOverriddenProperties } from "../../pacemaker/model/propertyNames";
 import { propertySets, unconditionalValues } from "../../pacemaker/model/settings";

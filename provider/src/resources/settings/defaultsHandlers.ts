@@ -3,9 +3,9 @@ import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { observe, observeShared } from "../../pacemaker/cib/cibReader";
 import { movingMark, stagedMark } from "../../pacemaker/model/markNames";
-import { validateOperationAttributes, validateResourceMeta } from "../../pacemaker/model/metaNames";
+import { validateOperationAttributes, validateResourceMeta } from "../../pacemaker/model/metadata";
 import { isRuleNestedTooDeep, maxRuleDepth } from "../../pacemaker/model/ruleLanguage";
-import { parseScore } from "../../pacemaker/model/score";
+import { parseScore } from "../../pacemaker/model/values";
 import { objectMark } from "../../pacemaker/marks/owner";
 import {
   originalDefaultValues,

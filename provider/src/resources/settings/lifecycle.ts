@@ -3,10 +3,9 @@
  * defaults, tags and alerts. They may also hold values that the program did not set.
  */
 import { waitForScheduledActions } from "../../engine/waits/idle";
-import type { Observation } from "../../pacemaker/cib/observation";
+import { observeShared, type Observation } from "../../pacemaker/cib/cibReader";
 import type { CommonInputs } from "../../engine/manifest/inputs";
 import { previewChange } from "../../engine/preview/changePreview";
-import { observeShared } from "../../pacemaker/cib/cibReader";
 import { validateOnCopy, transact } from "../../pacemaker/transaction/transact";
 import type { Cib } from "../../pacemaker/model/cib";
 import type { PcsCommand } from "../../pacemaker/pcs/commands";

@@ -1,7 +1,7 @@
 /** Creates and updates a SystemdResource. */
 import { connectToAllHosts } from "../../pacemaker/nodes/nodeSet";
 import { findUnit } from "../../pacemaker/systemd/findUnit";
-import { reserveBatchSlot } from "../../pacemaker/transaction/batchSlots";
+import { reserveBatchSlot } from "../../pacemaker/transaction/batchWindow";
 import type { BatchSlot } from "../../pacemaker/transaction/plan";
 import { transact } from "../../pacemaker/transaction/transact";
 import type { Applied, ChangeRequest } from "../../engine/lifecycle/resourceType";
@@ -46,14 +46,7 @@ async function registerUnit(
   await session.service.unit.assertChangeLosesNothing(session, before.cib, inputs, previous);
   const units =
     session.journal.checks.takeUnit(resourceId, before.cib) ??
-    (await findUnit(
-      session,
-      before,
-      resourceId,
-      inputs.unit,
-      inputs.followWrapper === true,
-      session.reporter.warn,
-    ));
+    (await findUnit(session, before, resourceId, inputs.unit, inputs.followWrapper === true, session.reporter.warn));
   await (session.isShadow && !previous ? session.service.unit.checkPlanned : session.service.unit.check)(
     session,
     before.status,

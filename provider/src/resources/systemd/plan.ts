@@ -1,6 +1,6 @@
 /** Derives from the inputs of a SystemdResource what changes in the CIB. Nothing here asks a node. */
 import type { UnitOnNodes } from "../../pacemaker/systemd/findUnit";
-import { assertNoSecondManager } from "../../pacemaker/systemd/managers";
+import { assertNoSecondManager } from "../../pacemaker/systemd/managedUnits";
 import type { Plan } from "../../pacemaker/transaction/plan";
 import { replacedId } from "../../engine/lifecycle/replacements";
 import { asStrings } from "../../engine/lifecycle/schema";

@@ -1,7 +1,7 @@
 /** Reports what the cluster will do after an update or a replacement of a SystemdResource. */
-import type { Observation } from "../../pacemaker/cib/observation";
+import type { Observation } from "../../pacemaker/cib/cibReader";
 import { findUnit } from "../../pacemaker/systemd/findUnit";
-import { assertNoSecondManager } from "../../pacemaker/systemd/managers";
+import { assertNoSecondManager } from "../../pacemaker/systemd/managedUnits";
 import { ignoreWarning } from "../../common/reporter";
 import type { ChangeRequest } from "../../engine/lifecycle/resourceType";
 import { holdStoppedCommands } from "../../pacemaker/marks/staged";

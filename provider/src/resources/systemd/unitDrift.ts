@@ -1,11 +1,10 @@
 /** Finds how the nodes differ from a SystemdResource. The resource's next update repairs that. */
-import { findEnabledUnits } from "../../pacemaker/systemd/enabledUnits";
+import { findEnabledUnits } from "../../pacemaker/systemd/findUnit";
 import type { ClusterStatus } from "../../pacemaker/model/status";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { readCrashReport, type ServiceState } from "./crashReport/apply";
 import { queryNodes } from "../../pacemaker/nodes/onEach";
-import { inspectUnit } from "../../pacemaker/systemd/inspect";
-import { hasReplaced } from "../../pacemaker/systemd/resolveUnit";
+import { inspectUnit, hasReplaced } from "../../pacemaker/systemd/inspect";
 import { fullUnitName, type Unit } from "../../pacemaker/model/unit";
 
 interface UnitState extends ServiceState {

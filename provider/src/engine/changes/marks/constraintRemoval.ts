@@ -1,5 +1,5 @@
 /** Removes a constraint, or a resource from a constraint, without releasing a resource that is about to be deleted. */
-import type { Observation } from "../../../pacemaker/cib/observation";
+import type { Observation } from "../../../pacemaker/cib/cibReader";
 import { constrainedObjects, holdInPlace } from "./holdInPlace";
 import type { Cib } from "../../../pacemaker/model/cib";
 import { holdsIn, holdsWaitingFor, removeHolds } from "../../../pacemaker/marks/holds";

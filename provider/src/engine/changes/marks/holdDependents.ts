@@ -2,11 +2,11 @@
  * Removing a resource from the CIB also removes the constraints that name it. This module keeps its dependents from
  * starting without it.
  */
-import type { Observation } from "../../../pacemaker/cib/observation";
+import type { Observation } from "../../../pacemaker/cib/cibReader";
 import { clonedPrimitives } from "../../../pacemaker/model/cib";
 import { holdBanningAllExcept, holdsIn, type NewHold } from "../../../pacemaker/marks/holds";
 import { isFalse, parsePlacement, resolveResourceIds } from "../../../pacemaker/model/placement";
-import { infinityScore } from "../../../pacemaker/model/score";
+import { infinityScore } from "../../../pacemaker/model/values";
 import type { PcsCommand } from "../../../pacemaker/pcs/commands";
 import { listColocations, listMandatoryOrders } from "../../../inspect/diagnosis/causes/dependencies";
 import { objectsRemovedWith } from "./restore";

@@ -1,5 +1,5 @@
 /** Keeps resources that are about to be deleted from starting, moving or being promoted. */
-import type { Observation } from "../../../pacemaker/cib/observation";
+import type { Observation } from "../../../pacemaker/cib/cibReader";
 import { clonedPrimitives, type Cib } from "../../../pacemaker/model/cib";
 import { holdBanningAllExcept, holdOnNode, type NewHold } from "../../../pacemaker/marks/holds";
 import { indexById } from "../../../pacemaker/model/lookup";

@@ -1,7 +1,7 @@
 /** Records in a copy of the CIB that a probe has found a resource running. */
 import { createHash } from "node:crypto";
 import { parseCib } from "../../../pacemaker/model/cib";
-import { splitStatusSection } from "../../../pacemaker/model/resourceHistory";
+import { splitStatusSection } from "../../../pacemaker/model/history";
 import { child, children, descendants, parseXml, renderXml, type XmlElement } from "../../../pacemaker/model/xml";
 
 /** The probe expected the exit code 7, "not running". */

@@ -6,10 +6,14 @@
 import { randomBytes } from "node:crypto";
 import type { ClusterNode } from "../../../pacemaker/nodes/clusterNode";
 import { PacemakerError } from "../../../common/errors";
-import { nodesWithoutAgent, parseOperationHistory } from "../../../pacemaker/model/history";
+import {
+  nodesWithoutAgent,
+  parseOperationHistory,
+  splitStatusSection,
+  dropOrphanHistory,
+} from "../../../pacemaker/model/history";
 import { createMemo } from "../../../pacemaker/model/lookup";
-import { splitStatusSection, dropOrphanHistory } from "../../../pacemaker/model/resourceHistory";
-import { parseSimulatedActions, type SimulatedAction } from "../../../pacemaker/model/simulatedActions";
+import { parseSimulatedActions, type SimulatedAction } from "../../../pacemaker/model/simulation";
 import { parseStatus, type ResourceStatus } from "../../../pacemaker/model/status";
 import type { ExecOptions, ExecResult, Host } from "../../../ssh/exec";
 import { parseToolOutput, type OpenHost } from "../../../pacemaker/nodes/nodeSet";

@@ -5,7 +5,7 @@
  * scheduler.
  */
 import { isCloneOrBundle } from "../../../pacemaker/model/inherited";
-import { splitStatusSection } from "../../../pacemaker/model/resourceHistory";
+import { splitStatusSection } from "../../../pacemaker/model/history";
 import {
   resourceAndAncestors,
   parsePlacement,
@@ -13,9 +13,8 @@ import {
   resolveResourceIds,
   type Placement,
 } from "../../../pacemaker/model/placement";
-import { infinityScore } from "../../../pacemaker/model/score";
+import { infinityScore, normalizeRole } from "../../../pacemaker/model/values";
 import type { ResourceStatus } from "../../../pacemaker/model/status";
-import { normalizeRole } from "../../../pacemaker/model/values";
 import { renderXml } from "../../../pacemaker/model/xml";
 import { listColocations, listMandatoryOrders } from "../../../inspect/diagnosis/causes/dependencies";
 import type { Effect } from "../effects";

@@ -4,9 +4,9 @@
  */
 import { runPython } from "../../../common/python";
 import { readNodeScript } from "../../../common/nodeScripts";
-import { splitStatusSection, resourceHistoryPattern } from "../../../pacemaker/model/resourceHistory";
+import { splitStatusSection, resourceHistoryPattern } from "../../../pacemaker/model/history";
 import type { ExecResult } from "../../../ssh/exec";
-import { writeFileLines, workDirPrologue, parseScriptSections } from "../../../pacemaker/transaction/script";
+import { writeFileLines, workDirPrologue, parseScriptSections } from "../../../pacemaker/transaction/stage";
 import { simulateCommand } from "../../../pacemaker/cib/simulate";
 
 /** The simulation stops after this many transitions, even if actions remain. */

@@ -1,5 +1,5 @@
 /** The states that a shadow cluster passes through. */
-import type { SimulatedAction } from "../../../pacemaker/model/simulatedActions";
+import type { SimulatedAction } from "../../../pacemaker/model/simulation";
 import type { ClusterStatus } from "../../../pacemaker/model/status";
 import type { ExecResult } from "../../../ssh/exec";
 

@@ -1,4 +1,4 @@
-import type { PreCommitHook } from "../../../pacemaker/transaction/preCommit";
+import type { PreCommitHook } from "../../../pacemaker/transaction/plan";
 import type { CreatingChange } from "../../../pacemaker/transaction/writer";
 
 /** The objects that this run has created, with what it takes to create them again or to undo their create. */

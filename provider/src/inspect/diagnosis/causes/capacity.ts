@@ -1,8 +1,7 @@
 /** Finds the nodes that cannot take a resource because of node health, failures or utilization. */
-import { failCount } from "../../../pacemaker/model/failures";
+import { failCount, isTrue, primitivesIn } from "../../../pacemaker/model/placement";
 import { resolveMeta } from "../../../pacemaker/model/inherited";
-import { isTrue, primitivesIn } from "../../../pacemaker/model/placement";
-import { infinityScore, formatScore, parseScore } from "../../../pacemaker/model/score";
+import { infinityScore, formatScore, parseScore } from "../../../pacemaker/model/values";
 import { child, children } from "../../../pacemaker/model/xml";
 import { joinWithAnd, outermostResourceOf, type Evidence, type NodeCause } from "./evidence";
 import type { Diagnostic } from "../diagnostic";

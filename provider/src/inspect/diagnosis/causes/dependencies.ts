@@ -1,15 +1,16 @@
 /** Finds the colocation, order and ticket constraints that keep a resource from starting or from being promoted. */
 import type { XmlElement } from "../../../pacemaker/model/xml";
 import { indexBy, type Lookup } from "../../../pacemaker/model/lookup";
-import { infinityScore, parseScore } from "../../../pacemaker/model/score";
+import { infinityScore, parseScore } from "../../../pacemaker/model/values";
 import { isFalse, resolveResourceIds, resolvedChildren, type Placement } from "../../../pacemaker/model/placement";
 import {
   findConstraintsOn,
   isCliConstraint,
   setMembersOf,
+  referencedSubjects,
   type SetMember,
-} from "../../../pacemaker/model/constraintIndex";
-import { referencedSubjects, type ConfigurationEvidence } from "../../../pacemaker/model/locations";
+  type ConfigurationEvidence,
+} from "../../../pacemaker/model/locations";
 import { joinWithAnd, activeNodesOf, findStoppedPart, type Evidence, type NodeCause } from "./evidence";
 import type { Diagnostic } from "../diagnostic";
 import { subjectIs, commandRemedy, inlineRemedy, formatFinding, type Remedy } from "../../../common/finding";

@@ -2,7 +2,7 @@
 import { isPromoted, type ConfigurationEvidence } from "../../../pacemaker/model/locations";
 import { indexBy, type Lookup } from "../../../pacemaker/model/lookup";
 import { resourceAndAncestors, primitivesIn, type Placement } from "../../../pacemaker/model/placement";
-import type { SimulatedStatus } from "../../../pacemaker/model/simulatedStatus";
+import type { SimulatedStatus } from "../../../pacemaker/model/simulation";
 import type { Diagnostic } from "../diagnostic";
 
 /** The parsed CIB and the scheduler's output for it, both from the same moment. */

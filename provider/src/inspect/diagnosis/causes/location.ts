@@ -1,12 +1,13 @@
 /** Evaluates location constraints: which nodes they exclude for a resource, and which they prefer. */
 import { isDrbdFenceConstraint } from "../../../pacemaker/model/constraints";
 import { healthCheckBanConstraint, standingOf } from "../../../pacemaker/model/healthCheck";
-import { formatRule } from "../../../pacemaker/model/ruleText";
-import { infinityScore, formatScore } from "../../../pacemaker/model/score";
+import { formatRule } from "../../../pacemaker/model/ruleLanguage";
+import { infinityScore, formatScore } from "../../../pacemaker/model/values";
 import { isFalse } from "../../../pacemaker/model/placement";
 import { child, type XmlElement } from "../../../pacemaker/model/xml";
-import { findConstraintsOn, isCliConstraint } from "../../../pacemaker/model/constraintIndex";
 import {
+  findConstraintsOn,
+  isCliConstraint,
   affectedSubjects,
   findLocationConstraints,
   isPromoted,

@@ -3,7 +3,7 @@ import { healthCheckPreference } from "../../../pacemaker/model/healthCheck";
 import { isCloneOrBundle, resolveMeta } from "../../../pacemaker/model/inherited";
 import { indexBy, type Lookup } from "../../../pacemaker/model/lookup";
 import { resourceAndAncestors, primitivesIn, type Placement } from "../../../pacemaker/model/placement";
-import { formatScore, infinityScore, parseScore } from "../../../pacemaker/model/score";
+import { formatScore, infinityScore, parseScore } from "../../../pacemaker/model/values";
 import { nodeHealthCauses } from "./capacity";
 import { activeNodesOf, placementSubjectsOf, unstandbyCommand, usableNodes, type Evidence } from "./evidence";
 import { listColocations } from "./dependencies";

@@ -1,7 +1,7 @@
 /** Diagnoses why a running promotable clone has no promoted instance. */
 import { resolveMeta, commandToRemoveMeta } from "../../../pacemaker/model/inherited";
 import { isTrue, primitivesIn, type NodeFacts } from "../../../pacemaker/model/placement";
-import { parseScore } from "../../../pacemaker/model/score";
+import { parseScore } from "../../../pacemaker/model/values";
 import { colocationCauses, diagnoseMissingTickets } from "./dependencies";
 import { joinWithAnd, activeNodesOf, placementSubjectsOf, type Evidence } from "./evidence";
 import { diagnosePromotionBans } from "./location";

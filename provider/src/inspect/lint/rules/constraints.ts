@@ -8,7 +8,7 @@ import { isCloneOrBundle, resolveMeta } from "../../../pacemaker/model/inherited
 import { listUnitManagers } from "../../../pacemaker/model/managers";
 import { isFalse, isTrue, primitivesIn, resolveResourceIds } from "../../../pacemaker/model/placement";
 import { evaluateRule } from "../../../pacemaker/model/rule";
-import { infinityScore, parseScore } from "../../../pacemaker/model/score";
+import { infinityScore, parseScore } from "../../../pacemaker/model/values";
 import { descendants } from "../../../pacemaker/model/xml";
 import type { LintEvidence, LintRule } from "../evidence";
 import { isOrderedBefore, areLinkedByConstraint, colocatedSets, isColocated, topLevelIdOf } from "../links";

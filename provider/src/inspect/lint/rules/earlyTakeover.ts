@@ -6,7 +6,7 @@ import {
   unthrottledPercent,
 } from "../../../pacemaker/marks/earlyTakeover";
 import { isFencingDevice, type Primitive } from "../../../pacemaker/model/cib";
-import { parseDuration } from "../../../pacemaker/model/duration";
+import { parseDuration } from "../../../pacemaker/model/values";
 import {
   describeOpenSplit,
   describeStorage,

@@ -23,8 +23,8 @@ import {
   type FencingLevelInCib,
 } from "../../../pacemaker/plan/stonithLevel";
 import { votingNodeNames, type LintEvidence, type LintProblem, type LintRule } from "../evidence";
-import { parseDuration } from "../../../pacemaker/model/duration";
-import { explainUnreachedWatchdog, sufficientTimeout } from "../../../pacemaker/model/watchdogFallback";
+import { parseDuration } from "../../../pacemaker/model/values";
+import { explainUnreachedWatchdog, sufficientTimeout } from "../../../pacemaker/model/watchdog";
 
 export const fencingDeviceRules = {
   [sameMachineRule]: ({ deviceTrials = [], placement }) =>

@@ -2,7 +2,7 @@
 import { isIPv6 } from "node:net";
 import { isUnannounced, managedIpAddress } from "../../../pacemaker/model/addresses";
 import type { Primitive } from "../../../pacemaker/model/cib";
-import { parseDuration } from "../../../pacemaker/model/duration";
+import { parseDuration, parsePrefix } from "../../../pacemaker/model/values";
 import { indexBy, type Lookup } from "../../../pacemaker/model/lookup";
 import {
   wildcardUnitKey,
@@ -14,7 +14,6 @@ import {
 import { canonicalAddress, isLinkLocal, networkKey, type NodeAddress } from "../../../pacemaker/model/network";
 import { hasOperationInProgress } from "../../../pacemaker/model/status";
 import { wrappedInstances, shortUnitName } from "../../../pacemaker/model/unit";
-import { parsePrefix } from "../../../pacemaker/model/values";
 import {
   updateOperationCommand,
   defaultOperationTimeout,

@@ -1,15 +1,12 @@
 /** Lint rules for the settings of individual resources: stickiness, failure handling and monitor operations. */
 import { managedIpAddress } from "../../../pacemaker/model/addresses";
 import type { ConfiguredOperation, Primitive } from "../../../pacemaker/model/cib";
-import { parseDuration } from "../../../pacemaker/model/duration";
+import { parseDuration, normalizeRole, formatScore, infinityScore, parseScore } from "../../../pacemaker/model/values";
 import { failedStopDiagnostic, findFailedUnitStops, clearHistoryRemedy } from "../../diagnosis/causes/failedStop";
-import { failCount } from "../../../pacemaker/model/failures";
+import { failCount, resourceAndAncestors, isFalse, isTrue, primitivesIn } from "../../../pacemaker/model/placement";
 import { isPackageAgent, healthCheckDefaults, healthCheckOf } from "../../../pacemaker/model/healthCheck";
 import { isCloneOrBundle, resolveMeta } from "../../../pacemaker/model/inherited";
-import { resourceAndAncestors, isFalse, isTrue, primitivesIn } from "../../../pacemaker/model/placement";
 import { evaluateRule, type RuleContext } from "../../../pacemaker/model/rule";
-import { formatScore, infinityScore, parseScore } from "../../../pacemaker/model/score";
-import { normalizeRole } from "../../../pacemaker/model/values";
 import { child, children, type XmlElement } from "../../../pacemaker/model/xml";
 import {
   updateOperationCommand,

@@ -1,15 +1,17 @@
 /** Lint rules for the systemd units that the cluster manages: what else starts or restarts them, and how they stop. */
 import { listUnitManagers } from "../../../pacemaker/model/managers";
-import { fullUnitName, wrappedInstances, type Unit } from "../../../pacemaker/model/unit";
 import {
+  fullUnitName,
+  wrappedInstances,
   describeStartLink,
   linksAfterDisable,
   findOutsideStart,
   startLinkRemedy,
-} from "../../../pacemaker/model/unitStarters";
+  type Unit,
+} from "../../../pacemaker/model/unit";
 import { servicePrimitives, type LintProblem, type LintRule } from "../evidence";
-import type { UnitStart } from "../../../pacemaker/systemd/outsideStarts";
-import { parseDuration } from "../../../pacemaker/model/duration";
+import type { UnitStart } from "../../../pacemaker/systemd/companions";
+import { parseDuration } from "../../../pacemaker/model/values";
 import { quoteArgv } from "../../../common/quote";
 import { stopTimeout, systemdStopLimits } from "./nodes";
 import { fixCommand } from "../../../common/finding";

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { PacemakerError } from "../../../common/errors";
 import type { CorosyncConf } from "../../../pacemaker/model/corosync/conf";
-import { parseDuration } from "../../../pacemaker/model/duration";
+import { parseDuration } from "../../../pacemaker/model/values";
 import type { MachineFacts } from "../../../pacemaker/model/machine";
 import {
   defaultWatchdogDevice,
@@ -11,7 +11,7 @@ import {
   type Watchdog,
   type WatchdogDevice,
 } from "../../../pacemaker/model/watchdog";
-import { deviceTimeoutMs } from "./deviceOptions";
+import { deviceTimeoutMs } from "./checks";
 import type { ClusterSpec } from "./spec";
 
 export function declaredWatchdog({ watchdog, quorumDevice }: ClusterSpec): Watchdog | undefined {

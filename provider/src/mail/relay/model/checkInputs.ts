@@ -4,7 +4,7 @@
  */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { parseDuration } from "../../../pacemaker/model/duration";
+import { parseDuration } from "../../../pacemaker/model/values";
 import { longestToleratedPauseMs, shortestToleratedPauseMs } from "../../../pacemaker/model/timing";
 import { findTlsProblem } from "../../configuration/model/certificates";
 import { normalizePem } from "../../configuration/model/declaredText";

@@ -1,6 +1,6 @@
 /** The pure functions from the inputs of a MailRelay to those of its children. */
 import { isIPv6 } from "node:net";
-import { parseDuration } from "../../../pacemaker/model/duration";
+import { parseDuration } from "../../../pacemaker/model/values";
 import { defaultToleratedPauseMs, timingOf } from "../../../pacemaker/model/timing";
 import type { MainValue } from "../../configuration/model/desiredFiles";
 import type { Expectation } from "../../configuration/model/policy";

@@ -1,5 +1,5 @@
 /** The numbers and times that an SmtpStack accepts. `adopt` applies the same limits, and must not load Pulumi's SDK. */
-import { isPcsDuration, parseDuration } from "../../../pacemaker/model/duration";
+import { isPcsDuration, parseDuration } from "../../../pacemaker/model/values";
 
 export const isFromOneTo = (max: number, value: unknown): boolean =>
   Number.isInteger(value) && Number(value) >= 1 && Number(value) <= max;

@@ -61,7 +61,7 @@ def has_one_copy(devices: str, minor: str) -> bool:
 
 
 def is_on_one_disk(cib: Element, service: str) -> bool:
-    """Whether a spool on DRBD has its mail on one disk. `hasOneCopy` in drbd/state.ts has the same rule."""
+    """Whether a spool on DRBD has its mail on one disk. `hasOneCopy` in drbd/facts.ts has the same rule."""
     path = ".//primitive[@id='{}'][@type='Filesystem']/instance_attributes/nvpair[@name='device']"
     pairs = [pair for one in companions.find(cib, service) for pair in cib.findall(path.format(one))]
     minors = [one for pair in pairs for one in re.findall(r"^/dev/drbd(\d+)$", os.path.realpath(pair.get("value", "")))]

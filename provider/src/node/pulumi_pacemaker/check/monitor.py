@@ -87,7 +87,7 @@ class Monitor:
         return tuple(sorted(recovery.awaiting_retry(self.stepper.status, self.settings.service, self.node)))
 
     async def test(self, decision: Decision, occasion: Occasion, started: float) -> None:
-        """model/healthCheckOperations.ts derives the timeout of the operation from this limit of the attempts."""
+        """model/healthCheck.ts derives the timeout of the operation from this limit of the attempts."""
         for number in range(1, self.settings.failures + 2):
             role = self.stepper.facts.role
             if role is Role.NONE:

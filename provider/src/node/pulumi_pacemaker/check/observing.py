@@ -17,7 +17,7 @@ OCF_NOT_INSTALLED = 5
 
 
 def read_settings() -> Settings:
-    # model/healthCheckOperations.ts sets the tens for acceptsMail, and in the ones 1 for network, or 2 with a gate.
+    # model/healthCheck.ts sets the tens for acceptsMail, and in the ones 1 for network, or 2 with a gate.
     intake, network = divmod(int(os.environ.get("OCF_CHECK_LEVEL") or 0), 10)
     times = seconds("interval"), float(option("timeout"))
     tests = intake > 0, network > 0, network > 1

@@ -1,4 +1,4 @@
-"""Decides where a resource serves while a node waits to be fenced. model/servingResources.ts has the same rule.
+"""Decides where a resource serves while a node waits to be fenced. model/status.ts has the same rule.
 
 Pacemaker lists what that unclean node last ran, also after a resource with requires=quorum has started elsewhere.
 """

@@ -1,5 +1,7 @@
-/** Reads and changes the nodes, the options and the quorum device in corosync.conf. */
-import { hasOtherHeuristics, prefersActiveReplica, setActiveReplicaPreference } from "./activeReplica";
+/**
+ * Reads and changes the nodes, the options and the quorum device in corosync.conf, and applies votequorum's rules to
+ * it.
+ */
 import { activeReplicaPath, allOptions, maxLinks, type Option } from "./options";
 import {
   addSection,
@@ -12,6 +14,39 @@ import {
   valueIn,
   type Section,
 } from "./syntax";
+
+// The heuristics of corosync-qdevice behind `quorumDevice.preferActiveReplica`.
+// See docs/decisions/0029-the-active-replica-wins-a-split.md.
+
+const commandKey = "exec_active_replica";
+
+const settings: Readonly<Record<string, string>> = {
+  mode: "on",
+  interval: "1000",
+  [commandKey]: "/bin/grep -qs ro:Primary/.*ds:UpToDate/ /proc/drbd",
+};
+
+const heuristicsOf = (root: Section): Section[] => sectionsAt(root, "quorum", "device", "heuristics");
+
+const prefersActiveReplica = (root: Section): boolean =>
+  Object.entries(settings).every(([key, value]) => valueIn(heuristicsOf(root), key) === value);
+
+/** Whether the file has a command of an operator. A node passes the heuristics only if all commands succeed. */
+const hasOtherHeuristics = (root: Section): boolean =>
+  heuristicsOf(root)
+    .flatMap(({ entries }) => entries)
+    .some((entry) => "key" in entry && entry.key.startsWith("exec_") && entry.key !== commandKey);
+
+/** Changes nothing if there is no device. An operator's commands stay, with the settings that they need. */
+function setActiveReplicaPreference(root: Section, isWanted: boolean): void {
+  for (const device of sectionsAt(root, "quorum", "device")) {
+    const present = sectionsAt(device, "heuristics");
+    if (isWanted)
+      for (const [key, value] of Object.entries(settings)) setValue(ensureSection(device, "heuristics"), key, value);
+    else if (hasOtherHeuristics(root)) for (const section of present) setValue(section, commandKey, undefined);
+    else if (valueIn(present, commandKey) !== undefined) removeSections(device, present);
+  }
+}
 
 export interface CorosyncNode {
   readonly name: string;
@@ -226,4 +261,60 @@ function addSectionFor(root: Section, { section, link }: Option): Section {
   const added = addSection(ensureSection(root, "totem"), "interface");
   setValue(added, "linknumber", String(link));
   return added;
+}
+
+// The rules that votequorum applies when corosync starts. `corosync -t` exits before it loads votequorum.
+
+/** Why corosync would not start. Both parts are sentences without their full stop. */
+export interface StartRefusal {
+  readonly cause: string;
+  readonly remedy: string;
+}
+
+const isOn = (conf: CorosyncConf, key: string): boolean => Number(conf.quorumSetting(key) ?? 0) !== 0;
+
+/** Whether the cluster needs every vote to become quorate after a start. `two_node` makes that the default. */
+export function waitsForAll(conf: CorosyncConf): boolean {
+  return isOn(conf, conf.quorumSetting("wait_for_all") === undefined ? "two_node" : "wait_for_all");
+}
+
+/** Whether corosync stores the highest number of votes that it has seen, and expects it again after a start. */
+export const tracksExpectedVotes = (conf: CorosyncConf): boolean =>
+  isOn(conf, "expected_votes_tracking") || isOn(conf, "allow_downscale");
+
+/** Returns why votequorum would end corosync at its start with this file. */
+export function findStartRefusal(conf: CorosyncConf): StartRefusal | undefined {
+  // Votequorum switches such a tie breaker off, unless last_man_standing is set too.
+  const isTieBreakerUnsafe = conf.nodeVotes % 2 === 1 && !waitsForAll(conf);
+  const hasTieBreaker = isOn(conf, "auto_tie_breaker");
+  if (hasTieBreaker && isTieBreakerUnsafe && isOn(conf, "last_man_standing"))
+    return {
+      cause: `auto_tie_breaker and last_man_standing need wait_for_all when the nodes have an odd number of votes (${conf.nodeVotes})`,
+      remedy: `In "quorum", set wait_for_all to true, or one of the other two to false`,
+    };
+  return conf.deviceSetting("model") ? findDeviceRefusal(conf, hasTieBreaker && !isTieBreakerUnsafe) : undefined;
+}
+
+function findDeviceRefusal(conf: CorosyncConf, hasTieBreaker: boolean): StartRefusal | undefined {
+  const removal = (key: string, cause: string): StartRefusal => ({
+    cause,
+    remedy: `Remove ${key} from corosync.conf on every node, and restart corosync`,
+  });
+  const conflicting = [
+    "two_node",
+    "last_man_standing",
+    "allow_downscale",
+    ...(hasTieBreaker ? ["auto_tie_breaker"] : []),
+  ];
+  const conflict = conflicting.find((key) => isOn(conf, key));
+  if (conflict) return removal(conflict, `${conflict} cannot be combined with a quorum device`);
+  const { expectedVotes, nodes, nodeVotes } = conf;
+  const votes = conf.deviceSetting("votes");
+  if (expectedVotes !== undefined && votes === undefined)
+    return removal("expected_votes", "expected_votes needs a quorum device with a fixed number of votes");
+  if (expectedVotes !== undefined && Number(votes) > 0 && expectedVotes - Number(votes) < 2)
+    return removal("expected_votes", `expected_votes (${expectedVotes}) leaves fewer than two votes for the nodes`);
+  if (votes === undefined && nodeVotes !== nodes.length)
+    return removal("quorum_votes", "a quorum device without a fixed number of votes needs one vote for each node");
+  return undefined;
 }

@@ -1,8 +1,9 @@
-/** What a node reports about its replica of a ReplicatedDisk, and what its disk therefore holds. */
+/**
+ * What a node reports about its replica of a ReplicatedDisk: the device's state, the generation identifiers, and the
+ * disk.
+ */
 import { createHash } from "node:crypto";
 import { isIP } from "node:net";
-import { toGeneration, type Generation } from "./generation";
-import { parseReplicaState, type ReplicaState } from "./state";
 
 /** What the superblock of DRBD 8 says. */
 export interface Metadata {
@@ -113,3 +114,72 @@ export function contentOf(name: string, { signatures, hasData, metadata }: DiskF
   if (signatures.some((type) => type !== "drbd" && type !== "ext4")) return "foreign";
   return (["unfinished", "replica"] as const).find((content) => diskMark(name, content) === metadata.mark) ?? "foreign";
 }
+
+// DRBD's generation identifiers and flags, which record how the data of one replica relates to that of the other.
+
+export interface Generation {
+  /** The identifier of the present data. */
+  readonly current: string;
+  /** The identifiers of the data from which it has developed. */
+  readonly ancestors: readonly string[];
+  /** False while a copy onto the disk is incomplete. */
+  readonly isConsistent: boolean;
+  /** False if the replica was told that the other one goes on without it. */
+  readonly wasUpToDate: boolean;
+  /** Whether the replica has gone on without the other one, which has not caught up since. */
+  readonly isAhead: boolean;
+}
+
+const flagBits = { consistent: 1, wasUpToDate: 16, peerOutdated: 32 } as const;
+
+/** @param identifiers the current one, that of the bitmap, and the two of the history, in hexadecimal digits */
+function toGeneration(identifiers: readonly string[], flags: number): Generation {
+  // The lowest bit only records the role.
+  const [current = "0", bitmap = "0", ...history] = identifiers.map((id) => (BigInt(`0x${id}`) & ~1n).toString(16));
+  return {
+    current,
+    ancestors: [bitmap, ...history].filter((id) => id !== "0"),
+    isConsistent: (flags & flagBits.consistent) !== 0,
+    wasUpToDate: (flags & flagBits.wasUpToDate) !== 0,
+    isAhead: bitmap !== "0" || (flags & flagBits.peerOutdated) !== 0,
+  };
+}
+
+/** Finds the line that `drbdsetup get-gi` prints for an attached disk. */
+export function parseGeneration(text: string): Generation | undefined {
+  const fields = /^([0-9A-F]{16}:){4}[01](:[01]){6}$/m.exec(text)?.[0].split(":");
+  if (!fields) return undefined;
+  const [consistent, wasUpToDate, , , , peerOutdated] = fields.slice(4).map(Number);
+  const flags =
+    consistent! * flagBits.consistent + wasUpToDate! * flagBits.wasUpToDate + peerOutdated! * flagBits.peerOutdated;
+  return toGeneration(fields.slice(0, 4), flags);
+}
+
+/** One node's view. The property names are part of the JSON output of `status`. */
+export interface ReplicaState {
+  /** Such as "Connected", "SyncTarget", "WFConnection" or "StandAlone". */
+  readonly connection: string;
+  /** "Primary" or "Secondary". */
+  readonly role: string;
+  /** The state of this node's disk, such as "UpToDate", "Inconsistent", "Outdated" or "Diskless". */
+  readonly disk: string;
+  /** The state of the other node's disk. "DUnknown" if this node does not know it. */
+  readonly peerDisk: string;
+  /** How much this node knows to differ between the two disks. */
+  readonly outOfSyncKiB: number;
+}
+
+/** Parses the lines of one device. Returns undefined if the device is not up. */
+export function parseReplicaState(text: string): ReplicaState | undefined {
+  const [, connection, role, disk, peerDisk] = /cs:(\w+) ro:(\w+)\/\w+ ds:(\w+)\/(\w+)/.exec(text) ?? [];
+  if (!connection || !role || !disk || !peerDisk) return undefined;
+  return { connection, role, disk, peerDisk, outOfSyncKiB: Number(/ oos:(\d+)/.exec(text)?.[1] ?? 0) };
+}
+
+/** Whether the node writes to the device while one of the two disks lacks data. check/alerts.py has the same rule. */
+export const hasOneCopy = ({ role, disk, peerDisk }: ReplicaState): boolean =>
+  role === "Primary" && (disk !== "UpToDate" || peerDisk !== "UpToDate");
+
+/** Whether the two nodes talk to each other, which includes every stage of a copy or a verification. */
+export const isConnected = ({ connection }: ReplicaState): boolean =>
+  /^(Connected|Ahead|Behind)$|Sync|BitMap|Verify/.test(connection);

@@ -1,9 +1,8 @@
 /** The one rule that decides which replica is current. The plan, `status` and `explain` all use it. */
 import type { Cib } from "../cib";
 import { child } from "../xml";
-import type { Generation } from "./generation";
+import { isConnected, type Generation, type ReplicaState } from "./facts";
 import { fenceConstraintId } from "./names";
-import { isConnected, type ReplicaState } from "./state";
 
 export interface ReplicaEvidence {
   readonly node: string;

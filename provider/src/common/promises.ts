@@ -1,4 +1,4 @@
-/** Promise helpers: a promise that is settled externally, and a timeout with a fallback. */
+/** Helpers for promises: one that is settled externally, a timeout, a mutex for each key, and a cache. */
 
 /** A promise together with the functions that settle it. */
 export interface Deferred<Value> {
@@ -35,5 +35,32 @@ export async function withTimeoutFallback<Value, Fallback>(
     return await Promise.race([work, promise]);
   } finally {
     clearTimeout(timer);
+  }
+}
+
+/** Runs tasks that have the same key one after the other, in the order in which they were submitted. */
+export class KeyedMutex {
+  private readonly lastTasks = new Map<string, Promise<unknown>>();
+
+  /** Runs the task when the earlier tasks with this key have ended, whether they succeeded or failed. */
+  run<Result>(key: string, task: () => Promise<Result>): Promise<Result> {
+    const previous = this.lastTasks.get(key) ?? Promise.resolve();
+    const result = previous.then(task, task);
+    this.lastTasks.set(key, result);
+    return result;
+  }
+}
+
+/** Caches the results of remote queries by key. A query that fails is dropped, so that the next caller repeats it. */
+export class PromiseCache<Value> {
+  private readonly entries = new Map<string, Promise<Value>>();
+
+  get(key: string, load: () => Promise<Value>): Promise<Value> {
+    const cached = this.entries.get(key);
+    if (cached) return cached;
+    const loading = load();
+    this.entries.set(key, loading);
+    loading.catch(() => this.entries.delete(key));
+    return loading;
   }
 }
