@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import test, { after } from "node:test";
-import { readPsField } from "../provider/src/engine/pulumi/processTree";
+import { readPsField } from "../provider/src/engine/pulumi/engine";
 
 const folder = mkdtempSync(join(tmpdir(), "pacemaker-engine-"));
 after(() => rmSync(folder, { recursive: true }));

@@ -29,7 +29,7 @@ export {
   type Verify,
   type VerifyArgs,
 } from "./engine/sdk/args";
-export { type Disruption, type GateArgs, type SurvivalArgs } from "./engine/sdk/disruption";
+export { type Disruption, type GateArgs, type SurvivalArgs } from "./engine/sdk/args";
 export {
   Cluster,
   type ClusterArgs,
@@ -46,10 +46,10 @@ export { ClusterProperties, type ClusterPropertiesArgs } from "./resources/setti
 export { type ConnectionArgs, type HostKeys } from "./engine/sdk/connection";
 export { Clone, type CloneArgs } from "./resources/clone/clone";
 export { OperationDefaults, ResourceDefaults, type DefaultsArgs } from "./resources/settings/defaults";
-export { ColocationConstraint, type ColocationConstraintArgs } from "./resources/constraints/colocationConstraint";
-export { LocationConstraint, type LocationConstraintArgs } from "./resources/constraints/locationConstraint";
-export { OrderConstraint, type OrderConstraintArgs } from "./resources/constraints/orderConstraint";
-export { TicketConstraint, type TicketConstraintArgs } from "./resources/constraints/ticketConstraint";
+export { ColocationConstraint, type ColocationConstraintArgs } from "./resources/constraints/constraints";
+export { LocationConstraint, type LocationConstraintArgs } from "./resources/constraints/constraints";
+export { OrderConstraint, type OrderConstraintArgs } from "./resources/constraints/constraints";
+export { TicketConstraint, type TicketConstraintArgs } from "./resources/constraints/constraints";
 export { type ResourceReference } from "./engine/sdk/reference";
 export { type ResourceRole, type ResourceSetArgs } from "./engine/sdk/constraint";
 export { type AfterArgs, type NodeScoreArgs, type PlacementArgs, type WithArgs } from "./engine/sdk/placementArgs";

@@ -11,10 +11,12 @@ import { nodeAttributes } from "./resources/settings/nodeAttributesHandlers";
 import { cluster } from "./machines/cluster/handlers";
 import { clone } from "./resources/clone/handlers";
 import { replicatedDisk } from "./machines/replicatedDisk/handlers";
-import { locationConstraint } from "./resources/constraints/locationHandlers";
-import { colocationConstraint } from "./resources/constraints/colocationHandlers";
-import { orderConstraint } from "./resources/constraints/orderHandlers";
-import { ticketConstraint } from "./resources/constraints/ticketHandlers";
+import {
+  locationConstraint,
+  colocationConstraint,
+  orderConstraint,
+  ticketConstraint,
+} from "./resources/constraints/handlers";
 import { stonithDevice } from "./machines/fencing/deviceHandlers";
 import { stonithLevel } from "./machines/fencing/levelHandlers";
 import { aclRole } from "./resources/settings/aclRoleHandlers";

@@ -34,7 +34,7 @@ export const faults: readonly Fault[] = [
   {
     name: "delete-order-reversed",
     harm: "A destroy takes an address down before the service that is ordered after it has stopped.",
-    file: "provider/src/engine/session/journal/deleteOrder.ts",
+    file: "provider/src/engine/session/journal/removals.ts",
     text: "this.orders.some(([first]) => first === id)",
     replacement: "this.orders.some(([, then]) => then === id)",
     tests: ["tests/resources/stopOrder.test.ts"],
@@ -58,7 +58,7 @@ export const faults: readonly Fault[] = [
   {
     name: "rollback-deletes-adopted",
     harm: "A rollback deletes a resource that existed before Pulumi adopted it.",
-    file: "provider/src/engine/handlers/create.ts",
+    file: "provider/src/engine/handlers/apply.ts",
     text: "applied.existed ? { stoppedBefore } : { rollBack }",
     replacement: "applied.existed ? { stoppedBefore, rollBack } : { rollBack }",
     tests: ["tests/resources/members.test.ts"],
@@ -82,7 +82,7 @@ export const faults: readonly Fault[] = [
   {
     name: "unreachable-read-as-gone",
     harm: "A refresh that cannot reach the cluster removes its resources from the state.",
-    file: "provider/src/engine/handlers/read.ts",
+    file: "provider/src/engine/handlers/handlers.ts",
     text: "throw withAccessAdvice(error, session, state);",
     replacement: "return void withAccessAdvice(error, session, state);",
     tests: ["tests/resources/handlers.test.ts"],

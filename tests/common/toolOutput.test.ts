@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { printable } from "../../provider/src/common/toolOutput";
-import { secretsOf } from "../../provider/src/engine/lifecycle/inputSecrets";
+import { secretsOf } from "../../provider/src/engine/lifecycle/stateSecrets";
 import { summarizeCommand, withSecrets } from "../../provider/src/pacemaker/pcs/commands";
 
 const knowing = (...secrets: string[]) => ({ secrets: { list: () => secrets } });

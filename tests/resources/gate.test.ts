@@ -5,9 +5,13 @@ import test, { afterEach, describe } from "node:test";
 import type { Effect } from "../../provider/src/engine/preview/effects";
 import { parseCib } from "../../provider/src/pacemaker/model/cib";
 import { floatingIp, resourceGroup } from "../support/provider";
-import { disruptionError, effectiveDisruptionLimit } from "../../provider/src/engine/preview/disruption/error";
-import { findViolations, hasDisruptionLimit } from "../../provider/src/engine/preview/disruption/violations";
-import { findViolationsOfOthers } from "../../provider/src/engine/preview/disruption/limits";
+import {
+  disruptionError,
+  effectiveDisruptionLimit,
+  findViolations,
+  hasDisruptionLimit,
+} from "../../provider/src/engine/preview/disruption/violations";
+import { findViolationsOfOthers } from "../../provider/src/engine/preview/disruption/preApplyGate";
 import { resourceTypes } from "../../provider/src/registry";
 import { encodeManifest } from "../../provider/src/engine/manifest/codec";
 

@@ -2,8 +2,8 @@ import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { createHandlers } from "../../provider/src/engine/handlers/handlers";
-import { withEarlierChanges } from "../../provider/src/engine/handlers/lateRefusal";
-import { disruptionError } from "../../provider/src/engine/preview/disruption/error";
+import { withEarlierChanges } from "../../provider/src/engine/handlers/preflight";
+import { disruptionError } from "../../provider/src/engine/preview/disruption/violations";
 import { resourceTypes } from "../../provider/src/registry";
 import { startRun } from "../support/deployment";
 

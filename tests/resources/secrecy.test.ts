@@ -6,7 +6,7 @@ import { isSetupProgram, postfixSetup } from "../../harness/generated/postfixSet
 import { adoptCib } from "../../provider/src/cli/adopt";
 import { printProgram } from "../../provider/src/cli/adopt/program";
 import { printable } from "../../provider/src/common/toolOutput";
-import { secretsOf } from "../../provider/src/engine/lifecycle/inputSecrets";
+import { secretsOf } from "../../provider/src/engine/lifecycle/stateSecrets";
 import { runLintRules } from "../../provider/src/inspect/lint";
 import { mailLint } from "../../provider/src/mail/lint";
 import { parseCib } from "../../provider/src/pacemaker/model/cib";

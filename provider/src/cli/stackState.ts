@@ -11,7 +11,7 @@ import { resourceStateSchema, type ResourceState } from "./preview/steps";
 import { typeNameFromToken } from "./typeTokens";
 import { runPulumiCli, type StackChoice } from "../engine/pulumi/cli";
 import type { ClusterSession } from "../engine/session/clusterSession";
-import { secretsOf } from "../engine/lifecycle/inputSecrets";
+import { secretsOf } from "../engine/lifecycle/stateSecrets";
 import { asInputs } from "../engine/lifecycle/context";
 import { hostsOf } from "../engine/preview/otherClusters";
 

@@ -51,7 +51,7 @@ export class Connector {
     // key of another type. In all other cases this loop runs once.
     for (;;) {
       let presentedKey: Buffer | undefined;
-      const { algorithms, verify } = createHostKeyVerifier(trust, endpoint, this.warn, rejectedKeyTypes);
+      const { algorithms, verify } = createHostKeyVerifier(trust, endpoint, this.warnOnce, rejectedKeyTypes);
       const recordingVerifier = { algorithms, verify: (key: Buffer) => verify((presentedKey = key)) };
       try {
         return await this.connectWithRetry(connection, endpoint, identity, recordingVerifier);

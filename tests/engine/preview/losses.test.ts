@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 import { markNodesLost } from "../../../provider/src/engine/preview/shadow/scheduler";
-import { combinations, simulateNodeLosses } from "../../../provider/src/engine/preview/survival";
+import { combinations, simulateNodeLosses } from "../../../provider/src/engine/preview/stoppedResources";
 import type { ShadowCluster } from "../../../provider/src/engine/preview/shadow/cluster";
 import { FakeCluster } from "../../pacemaker/transaction/fakeCluster";
 import { sessionFor } from "../../support/deployment";

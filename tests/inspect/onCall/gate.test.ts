@@ -57,7 +57,7 @@ test("an update on one side of a split does not say that no mail is accepted whi
     const hosts = sides.flat();
     const connection = { ...newCluster().connection, hosts: hosts.map(({ node }) => `${node}.invalid`) };
     const session = startRun(transportTo(hosts)).session(connection);
-    const warn = t.mock.method(session.reporter, "warnOnce", () => undefined);
+    const warn = t.mock.method(session.reporter, "warn", () => undefined);
     await warnIfServedNowhere(session, "mail");
     return warn.mock.calls.map(({ arguments: [, text] }) => text).join();
   };

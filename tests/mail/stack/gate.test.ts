@@ -5,7 +5,7 @@ import test, { afterEach } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import * as pacemaker from "../../../provider/src";
 import { ManifestDecoder } from "../../../provider/src/engine/manifest/codec";
-import { declaredGates, findDeclaredObstacles } from "../../../provider/src/engine/manifest/gateObstacles";
+import { declaredGates, findDeclaredObstacles } from "../../../provider/src/engine/changes/gate";
 
 afterEach(endProgram);
 

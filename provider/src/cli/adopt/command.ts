@@ -8,7 +8,7 @@ import { printProgram } from "./program";
 import { existsInCluster, selectObjects, findUnknownIds } from "./select";
 import { findSmtpStacks } from "./stack";
 import { observeShared, type Observation } from "../../pacemaker/cib/cibReader";
-import { dropInPath } from "../../resources/systemd/crashReport/dropIn";
+import { dropInPath } from "../../resources/systemd/crashReport/nodes";
 import { listDropIns, findNodesWithOutdatedAgent } from "../../resources/agents/installedFiles";
 import type { Operation, DryRunResult } from "../../engine/preview/operation";
 import { connectToAllHosts } from "../../pacemaker/nodes/nodeSet";

@@ -7,7 +7,7 @@ import { wrappedInstances, parseUnit, unitProperties } from "../../pacemaker/mod
 import { onFailCommand } from "../../pacemaker/pcs/onFail";
 import { instanceShellFunctions } from "../../mail/model/instance";
 import { quoteArgv } from "../../common/quote";
-import { dropInPath } from "../../resources/systemd/crashReport/dropIn";
+import { dropInPath } from "../../resources/systemd/crashReport/nodes";
 import { findNode } from "../../mail/queues/queues";
 import type { DrillClient } from "./client";
 import { readFailoverLogScript } from "./fault";

@@ -37,7 +37,7 @@ import type { Deployment } from "../../engine/lifecycle/deployment";
 import { withEncryptedSecrets } from "../../engine/handlers/encryptedSecrets";
 import { type Handlers, createHandlers } from "../../engine/handlers/handlers";
 import { lintSettings } from "../../engine/sdk/lintSettings";
-import { declaredSecrets } from "../../engine/lifecycle/inputSecrets";
+import { declaredSecrets } from "../../engine/lifecycle/stateSecrets";
 import { sharesClusterWith } from "../../engine/lifecycle/renames";
 import { asInputs } from "../../engine/lifecycle/context";
 

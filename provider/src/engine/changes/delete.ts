@@ -25,8 +25,14 @@ import {
   warnAboutLostReferences,
 } from "./references";
 import { holdDependents } from "./marks/holdDependents";
-import { hasStopped, withStoppedResourcesInError, stopResources, stopTimeoutSeconds, waitUntilStopped } from "./stop";
-import { waitForDependentDeletes } from "./deleteOrder";
+import {
+  hasStopped,
+  withStoppedResourcesInError,
+  stopResources,
+  stopTimeoutSeconds,
+  waitUntilStopped,
+  waitForDependentDeletes,
+} from "./stop";
 import { forgetIfServing } from "./takeover";
 import { transact } from "../../pacemaker/transaction/transact";
 import { markDependentsDirty, recordPosition } from "./marks/restore";

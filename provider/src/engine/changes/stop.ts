@@ -1,19 +1,26 @@
 /** Stops resources through Pacemaker, waits for them, and explains why a resource does not stop. */
-import { observe, type Observation, type ClusterReader } from "../../pacemaker/cib/cibReader";
+import { setTimeout as sleep } from "node:timers/promises";
+import { observe, observeRecent, type Observation, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import type { ClusterWriter } from "../../pacemaker/transaction/writer";
 import { PacemakerError } from "../../common/errors";
-import type { Cib } from "../../pacemaker/model/cib";
+import { withLaterGroupMembers, type Cib } from "../../pacemaker/model/cib";
 import { waitTimeoutSeconds } from "../waits/timeout";
-import { findOperatorHold, type OperatorHold, diagnoseNotStopped } from "../../inspect/diagnosis/explain";
-import { findDisablingResource } from "../waits/start";
+import { findOperatorHold, diagnoseNotStopped, type OperatorHold } from "../../inspect/diagnosis/explain";
+import { findDisablingResource, waitForStart } from "../waits/start";
 import { explainFreezingTickets } from "../../inspect/diagnosis/causes/dependencies";
 import { findFailedUnitStops } from "../../inspect/diagnosis/causes/failedStop";
 import { resourceAndAncestors, parsePlacement } from "../../pacemaker/model/placement";
 import { isLeftRunning } from "../../pacemaker/marks/serving";
-import { hasStagedMark, holdStoppedCommands, releaseHeldStoppedCommands } from "../../pacemaker/marks/staged";
+import {
+  hasStagedMark,
+  holdStoppedCommands,
+  releaseHeldStoppedCommands,
+  idsWaitingOnlyFor,
+} from "../../pacemaker/marks/staged";
 import type { ClusterStatus } from "../../pacemaker/model/status";
 import { transact } from "../../pacemaker/transaction/transact";
 import { waitFor } from "../waits/wait";
+import type { ClusterSession } from "../session/clusterSession";
 
 /** The base timeout for a stop. It must exceed the stop timeout of 100 s that pcs gives a systemd resource. */
 export const stopTimeoutSeconds = 180;
@@ -212,4 +219,58 @@ export function describeFailures(status: ClusterStatus, id: string): string {
         `- ${id} failed to ${task} on ${node}: ${exitStatus}${exitReason === "" ? "" : ` ("${exitReason}")`}\n`,
     )
     .join("");
+}
+
+// Orders the stops of resources that are deleted in parallel. Pulumi deletes an order constraint first, and then its
+// resources concurrently. By then the CIB no longer says, for example, that an address must stay up until its service
+// has stopped.
+
+/** How long to wait for the other delete calls that Pulumi has started at the same time. */
+const concurrentDeleteWindowMs = 200;
+
+/**
+ * Waits for the deletes of all resources that must stop before this one. It has no timeout, because each of those
+ * deletes has its own and reports its own progress.
+ *
+ * @throws PacemakerError (conflict) if one of those deletes failed, because its resource may still run and need this
+ *   one.
+ */
+export async function waitForDependentDeletes(session: ClusterSession, id: string): Promise<void> {
+  const { deleteOrder } = session.journal;
+  if (!deleteOrder.mayHaveToWait(id)) return;
+  await sleep(concurrentDeleteWindowMs);
+  const failed = await deleteOrder.waitForDependents(id);
+  if (failed.length > 0)
+    throw new PacemakerError(
+      "conflict",
+      `${id} was not deleted, because ${failed.join(", ")}, which must stop before it, could not be deleted. Fix that error ` +
+        `first: the next run no longer knows their order, and deletes them at the same time.`,
+    );
+}
+
+/**
+ * Starts the resources that an interrupted restart has left stopped. Resources that an operator has disabled stay
+ * stopped.
+ */
+export async function resumeInterruptedRestart(session: ClusterWriter, id: string): Promise<void> {
+  const { cib: cibBefore } = await observeRecent(session);
+  if (idsWaitingOnlyFor(cibBefore, id).length === 0) return;
+  await transact(session, `start ${id} again`, ({ cib }) => releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)));
+  await waitForStart(session, id, withLaterGroupMembers(cibBefore, id));
+}
+
+/**
+ * Has Pacemaker stop a resource and the later members of its group, and start them again on the same node. Earlier
+ * members keep running.
+ *
+ * @throws PacemakerError if a resource does not stop, or does not start again.
+ */
+export async function restartResource(session: ClusterWriter, id: string): Promise<void> {
+  const { cib: cibBefore } = await observeRecent(session);
+  let stopped = withLaterGroupMembers(cibBefore, id);
+  await withStoppedResourcesInError(session, stopped, async () => {
+    await stopResources(session, id, (cib) => (stopped = withLaterGroupMembers(cib, id)), id);
+    await transact(session, `start ${id} again`, ({ cib }) => releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)));
+  });
+  await waitForStart(session, id, stopped);
 }

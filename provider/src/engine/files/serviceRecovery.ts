@@ -15,9 +15,8 @@ import { waitFor } from "../waits/wait";
 import { observeRecent, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { reprobeResource } from "../../pacemaker/cib/cleanUp";
 import { runCensored } from "./script";
-import { sampleServices } from "./serviceSample";
+import { sampleServices, type WatchedNode } from "./serviceWatch";
 import { filesForCensoring } from "./transfer";
-import type { WatchedNode } from "./serviceWatch";
 
 /** A resource that has failed or ended on a node during the rollout. */
 interface Damage {

@@ -9,13 +9,17 @@ import {
   findBrokenServices,
   findRunningServices,
   unitOfResource,
+  parseUnitRuns,
+  showUnitRunsCommand,
   type BrokenService,
   type ServiceSample,
 } from "../../pacemaker/model/nodeServices";
 import type { NodeRollout } from "./nodeRollout";
-import { runCensored } from "./script";
-import { hasClusterStatus, sampleServices } from "./serviceSample";
+import { runCensored, inspectFiles, type FileInspection } from "./script";
 import { filesForCensoring } from "./transfer";
+import { unitOfAgent } from "../../pacemaker/model/managers";
+import { findCrmMonError, parseStatus } from "../../pacemaker/model/status";
+import type { FilesNode } from "./inspect";
 
 /** How long the units must stay active. A unit of `Type=simple` is active before it has read its configuration. */
 const steadySeconds = 5;
@@ -128,4 +132,30 @@ async function readUnitLog({ node: { at, files }, before }: WatchedNode, unit: s
   const lines = report.words.trim().split("\n");
   if (lines.length > logLines) lines.splice(logLines / 2, lines.length - logLines, "...");
   return lines.join("\n") || "no lines";
+}
+
+/** Whether Pacemaker has answered on the inspected node. */
+const hasClusterStatus = ({ status }: FileInspection): boolean =>
+  status !== "" && findCrmMonError(status) === undefined;
+
+/**
+ * Reads the status, and the state of each unit that ran on any node when the rollout was planned.
+ *
+ * @throws PacemakerError if Pacemaker or systemd does not answer.
+ */
+export async function sampleServices({ target, node, resources, nodesRunning }: FilesNode): Promise<ServiceSample> {
+  const running = resources.filter(({ id }) => nodesRunning(id).length > 0);
+  const units = [...new Set(running.flatMap(({ agent }) => unitOfAgent(agent) ?? []))];
+  const reports = [["date", "+%s.%6N"], ...(units.length > 0 ? [showUnitRunsCommand(units)] : [])];
+  const inspection = await inspectFiles(target, { paths: [], texts: [], owners: [], reports });
+  const failed = inspection.reports.find(({ code }) => code !== 0);
+  if (failed || !hasClusterStatus(inspection))
+    throw new PacemakerError(
+      "cluster",
+      `${target.resource}: the services on ${node} could not be checked:\n` +
+        `${indent(failed?.words ?? "Pacemaker does not answer")}\nCheck that node, and run this again.`,
+      target.host.address,
+    );
+  const [time = "", shown = ""] = inspection.reports.map(({ words }) => words.trim());
+  return { node, status: parseStatus(inspection.status), units: parseUnitRuns(units, shown), time };
 }

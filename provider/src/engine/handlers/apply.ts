@@ -1,25 +1,46 @@
-/** The steps that `create` and `update` share: apply the change, wait for the result, and handle a failure. */
+/** Pulumi's `create` and `update`, and the steps that they share. */
 import { tolerateCheckIfHeld } from "../waits/operatorHold";
 import { findStoppedMembers, findCommonStartedNode } from "../waits/start";
-import { observe } from "../../pacemaker/cib/cibReader";
+import { observe, observeShared } from "../../pacemaker/cib/cibReader";
 import { PacemakerError } from "../../common/errors";
 import type { Inputs, Properties } from "../manifest/inputs";
 import { leaveAbandonedGroup } from "../changes/marks/abandonedGroup";
 import { confirmNodeSetup } from "../changes/nodeSetup";
 import { providerText } from "../sdk/providerText";
 import type { ClusterSession } from "../session/clusterSession";
-import { errorWithoutStack, messageOf, toJson } from "../lifecycle/boundary";
-import { incomplete } from "../lifecycle/changedInputs";
-import { changeKey, setupKey, type HandlerContext } from "../lifecycle/context";
+import { errorWithoutStack, messageOf, toJson, isPartialError, withoutHiddenInputs } from "../lifecycle/boundary";
+import {
+  incomplete,
+  changedInputs,
+  hasAddedHosts,
+  hasNewNodes,
+  isUnfinished,
+  touchesCluster,
+} from "../lifecycle/changedInputs";
+import { changeKey, setupKey, asInputs, type HandlerContext } from "../lifecycle/context";
 import { applyAsOwner } from "../lifecycle/foreignObjects";
-import { waitsField } from "../changes/marks/droppedConstraints";
+import { waitsField } from "../changes/marks/startBlockers";
 import { reapplyDependents } from "../changes/marks/reapplyDependents";
-import { IncompleteChangeError, type Applied, type Request, type ResourceType } from "../lifecycle/resourceType";
+import {
+  IncompleteChangeError,
+  referenceNames,
+  type Applied,
+  type Request,
+  type ResourceType,
+} from "../lifecycle/resourceType";
 import { predecessorOf } from "../lifecycle/replacements";
 import { assertTextsSurvive } from "./cibText";
 import { assertAddressMayFloat } from "../lifecycle/floatingAddress";
 import { identityField } from "../../pacemaker/nodes/identity";
 import { followOutdatedMarks } from "../files/marks";
+import { recordChangeStart } from "../../pacemaker/transaction/batchWindow";
+import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
+import { stackField, releaseMarks, renameMarks } from "../lifecycle/ownerMarks";
+import { confirmOwner } from "../lifecycle/renames";
+import { HalfAppliedError } from "../files/rollout";
+import { releaseDroppedHolds } from "../changes/marks/replacementHolds";
+import { hasStaleActiveNode, needsReconcile } from "./pendingWork";
+import { needsConnectionTrial, tryConnection } from "./changedConnection";
 
 /** Lets every type record what it later compares with. The connection of a `Cluster` may not lead to a cluster yet. */
 export async function beforeChange(
@@ -183,4 +204,114 @@ export function partialError(type: ResourceType, state: Inputs, message: string)
     properties: toJson({ ...state, [incomplete]: true, __provider: providerText(type.name) }),
     reasons: [message],
   });
+}
+
+// Pulumi's `create`: creates the object, or adopts an identical one, and waits until it is ready.
+
+export async function create(context: HandlerContext, news: Properties): Promise<{ id: string; outs: Properties }> {
+  const { deployment, type } = context;
+  const session = deployment.session(asInputs(news).connection);
+  const inputs = asInputs({ ...withoutHiddenInputs(news), ...stackField(session, type) });
+  const id = inputs.resourceId;
+  const { journal } = session;
+  recordChangeStart(session, changeKey(type, inputs));
+  journal.replacements.beginCreate(id);
+  session.program.recordDeclared(id);
+  // For a replacement, the delete has checked the limit.
+  if (!predecessorOf(session, inputs)) await enforceMaxDisruption(session, type, { inputs });
+
+  // An adopted resource may stay stopped if it was stopped before, unless it is adopted in order to change it.
+  const stoppedBefore =
+    inputs.adopt === "update" || type.outsideCib ? [] : findStoppedMembers(await observeShared(session), id);
+  const apply = (): ReturnType<typeof applyChange> =>
+    applyChange(session, context, inputs, undefined).catch((error: unknown) => {
+      // If the object was created, it must get into the state, or no destroy would remove it.
+      throw journal.created.has(id) && !isPartialError(error) ? partialError(type, inputs, messageOf(error)) : error;
+    });
+  const applied = await deployment.changedResources.track(id, "created", apply, isPartialError);
+  // The connection in the outputs of a Cluster has the host keys that its input may lack.
+  confirmOwner(context, { ...inputs, ...applied.outputs });
+
+  const rollBack = async (): Promise<string> => {
+    journal.recordRollback(id);
+    const state = { ...inputs, ...applied.outputs };
+    await type.delete({ session, state, isRollback: true });
+    await releaseMarks(session, type, state);
+    return "no longer in the cluster";
+  };
+  // A rollback never deletes an adopted object.
+  const onFailure = applied.existed ? { stoppedBefore } : { rollBack };
+  return { id, outs: await finishChange(context, inputs, applied, onFailure) };
+}
+
+// Pulumi's `update`: changes the object in place, and waits until it is ready.
+
+export async function update(
+  context: HandlerContext,
+  olds: Properties,
+  news: Properties,
+): Promise<{ outs: Properties }> {
+  const { deployment, type } = context;
+  const session = deployment.session(asInputs(news).connection);
+  const inputs = asInputs({ ...withoutHiddenInputs(news), ...stackField(session, type) });
+  const previous = asInputs(withoutHiddenInputs(olds));
+  recordChangeStart(session, changeKey(type, inputs));
+  if (needsConnectionTrial(type, previous, inputs)) await tryConnection(session, type, previous, inputs);
+  await renameMarks(session, type, previous);
+  await releaseDroppedHolds(session, previous, inputs);
+  const hasWork =
+    type.appliesEveryUpdate === true ||
+    hasNewNodes(type, previous, inputs) ||
+    hasAddedHosts(type, previous, inputs) ||
+    isUnfinished(type, previous) ||
+    needsReconcile(session, type, inputs) ||
+    touchesCluster(changedInputs(type, previous, inputs));
+  if (!hasWork) {
+    const state = await updateStateOnly(session, type, inputs, previous);
+    // The cluster is not contacted for a change of `maxDisruption`, for example.
+    const isTried = needsConnectionTrial(type, previous, inputs);
+    return { outs: isTried ? toJson({ ...state, ...(await recordedFields(context, session, inputs)) }) : state };
+  }
+
+  await enforceMaxDisruption(session, type, { inputs, previous });
+  const { pushCount } = session.cibCache;
+  const apply = (): ReturnType<typeof applyChange> =>
+    applyChange(session, context, inputs, previous).catch((error: unknown) => {
+      // A rollout undoes its own changes of the CIB, and says so if it could not.
+      const isPartlyDone = type.traits.managesFiles
+        ? error instanceof HalfAppliedError
+        : session.cibCache.pushCount !== pushCount;
+      // The old state is marked incomplete, so that the next update finishes the change or reverts it.
+      throw isPartlyDone && !isPartialError(error) ? partialError(type, previous, messageOf(error)) : error;
+    });
+  const applied = await deployment.changedResources.track(inputs.resourceId, "updated", apply, isPartialError);
+  session.journal.updates.markClean(referenceNames(type, inputs));
+
+  const rollBack = async (): Promise<string> => {
+    const request = { session, inputs: { ...previous, connection: inputs.connection } };
+    const current = { ...inputs, ...applied.outputs };
+    const reverted = await type.apply({ ...request, previous: current });
+    await awaitReady(type, { ...request, applied: reverted });
+    return "as it was before";
+  };
+  // If the previous change failed too, there is no working state to return to. An adoption has changed nothing.
+  const onFailure = previous[incomplete] === true || applied.isForeign ? {} : { rollBack };
+  return { outs: await finishChange(context, inputs, applied, onFailure) };
+}
+
+/** Returns the new state for a change that does not affect the cluster, such as a new SSH key. */
+async function updateStateOnly(
+  session: ClusterSession,
+  type: ResourceType,
+  inputs: Inputs,
+  previous: Inputs,
+): Promise<Properties> {
+  const outputs: Properties = {
+    ...Object.fromEntries(Object.entries(previous).filter(([name]) => !type.inputNames.includes(name))),
+    ...type.record?.({ session, inputs, previous }),
+  };
+  const state = { ...previous, ...inputs };
+  if (hasStaleActiveNode(session, type, state)) outputs.activeNode = (await type.read({ session, state }))?.activeNode;
+  delete outputs.waits;
+  return toJson({ ...outputs, ...inputs, ...waitsField(session, type, inputs) });
 }

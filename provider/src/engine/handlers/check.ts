@@ -14,15 +14,14 @@ import { findEarlyAddressRefusal } from "../lifecycle/floatingAddress";
 import { pickKeptField } from "../lifecycle/keptResources";
 import { jumpHostRefusal } from "../lifecycle/jumpHosts";
 import { findDeclaredGateRefusal, preflightGateChange } from "./gate";
-import { withEarlierChanges } from "./lateRefusal";
-import { runPreflight, runReview } from "./preflight";
+import { withEarlierChanges, runPreflight, runReview } from "./preflight";
 import { markChecked } from "../lifecycle/renames";
 import { recordReplaceOnChanges } from "../lifecycle/replacements";
 import { objectKey, type ResourceType } from "../lifecycle/resourceType";
 import { schemaFailures, holdsUnknown, unknownValue, type CheckFailure } from "../lifecycle/schema";
 import { findProgramConflict, warnOfUndeclaredGroup, warnOfUnlistedMembers } from "../lifecycle/validate";
 import { maskSecrets } from "../../common/secretSet";
-import { declaredSecrets } from "../lifecycle/inputSecrets";
+import { declaredSecrets } from "../lifecycle/stateSecrets";
 import { openState } from "../lifecycle/stateFormat";
 import { xmlFailures } from "./cibText";
 

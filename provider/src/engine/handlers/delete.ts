@@ -11,12 +11,15 @@ import { assertMayReplace, staysWithOwner } from "../lifecycle/foreignObjects";
 import { releaseMarks, renameMarks } from "../lifecycle/ownerMarks";
 import { isRenamed } from "../lifecycle/renames";
 import { successorOf } from "../lifecycle/replacements";
-import { objectKey } from "../lifecycle/resourceType";
-import { isForgotten, withAccessAdvice } from "../lifecycle/unreachable";
+import { objectKey, type ResourceType } from "../lifecycle/resourceType";
+import { isForgotten, withAccessAdvice, forgetCommand } from "../lifecycle/unreachable";
 import { assertGateMayGo } from "./gate";
 import { presentSession } from "./presentSession";
 import type { ClusterSession } from "../session/clusterSession";
-import { assertStoredCluster } from "./storedCluster";
+import { observeShared } from "../../pacemaker/cib/cibReader";
+import { identityOf } from "../../pacemaker/nodes/identity";
+import { PacemakerError } from "../../common/errors";
+import { compareIdentities } from "../../pacemaker/model/identity";
 
 export async function deleteResource(context: HandlerContext, properties: Properties): Promise<void> {
   const stored = asInputs(withoutHiddenInputs(properties));
@@ -57,4 +60,18 @@ async function deleteObject(context: HandlerContext, session: ClusterSession, st
     // A replacement with the same id may find its object in place, and then keeps the mark.
     await (next?.resourceId === id ? renameMarks : releaseMarks)(session, type, state);
   });
+}
+
+/** A host name or an address may have passed to another cluster, which has an object with the same id. */
+async function assertStoredCluster(session: ClusterSession, type: ResourceType, state: Inputs): Promise<void> {
+  if (!state.__cluster) return;
+  if (!type.outsideCib) await observeShared(session);
+  if (compareIdentities(state.__cluster, await identityOf(session)) !== "different") return;
+  if (!(await type.read({ session, state }))) return;
+  throw new PacemakerError(
+    "conflict",
+    `${state.resourceId}: it was not deleted, because ${state.connection.hosts.join(", ")} now lead to other machines than ` +
+      `those that it was deployed on. If they have taken their place, run "pulumi refresh" first. If not, remove the ` +
+      `resources from the state only:\n    ${forgetCommand(session.pulumi, state.connection)}`,
+  );
 }

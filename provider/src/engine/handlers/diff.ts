@@ -8,7 +8,7 @@ import { errorWithoutStack, messageOf, withoutHiddenInputs } from "../lifecycle/
 import { changedInputs, hasAddedHosts, isUnfinished, touchesCluster } from "../lifecycle/changedInputs";
 import { asInputs, sessionIfKnown, type HandlerContext } from "../lifecycle/context";
 import { hasKeptChanged, warnOfUnrecordedKept } from "../lifecycle/keptResources";
-import { hasDroppedConstraints } from "../changes/marks/droppedConstraints";
+import { hasDroppedConstraints } from "../changes/marks/startBlockers";
 import { assertMayUpdate } from "../lifecycle/foreignObjects";
 import { hasFormerStackName } from "../lifecycle/ownerMarks";
 import { hasStaleActiveNode, needsReconcile } from "./pendingWork";

@@ -3,10 +3,9 @@
  * the provider sees each value after its Outputs have resolved, and the values that come from the cluster.
  */
 import { isPartialError } from "../lifecycle/boundary";
-import type { SecretPaths } from "../lifecycle/inputSecrets";
+import { findUnmarkedSecrets, type SecretPaths } from "../lifecycle/stateSecrets";
 import type { ResourceType } from "../lifecycle/resourceType";
 import { withFormat } from "../lifecycle/stateFormat";
-import { findUnmarkedSecrets } from "../lifecycle/stateSecrets";
 import { resourceInfoOf } from "../manifest/codec";
 import type { Properties } from "../manifest/inputs";
 import type { Handlers } from "./handlers";

@@ -1,7 +1,7 @@
 /** Refuses a program whose gate does not go with its other resources or with its cluster. See pacemaker/model/gate.ts. */
 import type { PacemakerError } from "../../common/errors";
 import type { HandlerContext } from "../lifecycle/context";
-import { readMarkedCib } from "../lifecycle/ownedParts";
+import { readMarkedCib } from "../lifecycle/ownerMarks";
 import { holdsUnknown } from "../lifecycle/schema";
 import type { Properties } from "../manifest/inputs";
 import { checkGateChange, checkGateRemoval, findDeclaredGateError } from "../changes/gate";

@@ -1,24 +1,29 @@
-/** Adapts a resource type to the six functions that Pulumi calls. Each verb has its own file in this folder. */
+/** Adapts a resource type to the six functions that Pulumi calls. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { resourceInfoOf } from "../manifest/codec";
 import type { Properties } from "../manifest/inputs";
 import { recordCheck, recordDiff } from "../preview/programPreview";
 import type { Deployment } from "../lifecycle/deployment";
-import { atBoundary, errorWithoutStack, messageOf } from "../lifecycle/boundary";
+import { atBoundary, errorWithoutStack, messageOf, toJson, withoutHiddenInputs } from "../lifecycle/boundary";
 import { check } from "./check";
-import type { HandlerContext } from "../lifecycle/context";
-import { create } from "./create";
+import { sessionIfKnown, asInputs, type HandlerContext } from "../lifecycle/context";
+import { create, update } from "./apply";
 import { deleteResource } from "./delete";
 import { diff } from "./diff";
-import { withEarlierChanges } from "./lateRefusal";
-import { maskConflict } from "./maskedConflicts";
-import { read } from "./read";
+import { withEarlierChanges } from "./preflight";
 import type { ResourceType } from "../lifecycle/resourceType";
 import type { CheckFailure } from "../lifecycle/schema";
 import { openState } from "../lifecycle/stateFormat";
-import { update } from "./update";
 import { findComponentFailures } from "./wholeComponent";
-import { secretsOf } from "../lifecycle/inputSecrets";
+import { secretsOf } from "../lifecycle/stateSecrets";
+import { hasTooManyJumpHosts } from "../../common/connection";
+import { maskSecrets } from "../../common/secretSet";
+import { nestedTexts } from "../../common/texts";
+import { pairsInCib } from "../../pacemaker/model/secrets";
+import { isForgotten, withAccessAdvice } from "../lifecycle/unreachable";
+import { presentSession } from "./presentSession";
+import { compareIdentities, looksSame } from "../../pacemaker/model/identity";
+import { identityField, identityOf } from "../../pacemaker/nodes/identity";
 
 /** The functions that the dynamic provider process calls, with Pulumi's rules for each. */
 export interface Handlers {
@@ -108,4 +113,49 @@ function openForDiff(type: ResourceType, olds: Properties | undefined, news: Pro
   } catch (error) {
     throw errorWithoutStack(messageOf(error));
   }
+}
+
+// Keeps the values that only the program knows to be secret out of a refusal. The plans hide those that look secret.
+
+/** The inputs whose entries become name/value pairs in the CIB, and which a conflict quotes. */
+const quotedInputs = ["properties", "values", "meta", "attributes"];
+
+/** Masks each secret among those entries, and the value that the cluster has under the same name. */
+function maskConflict(deployment: Deployment, properties: Properties, text: string): string {
+  // Such inputs are too deep to be searched, and their refusal quotes nothing.
+  if (hasTooManyJumpHosts(properties.connection)) return text;
+  const known = new Set(deployment.secrets.list());
+  const entries = nestedTexts(properties).filter(
+    ({ path, text: value }) => quotedInputs.includes(path.at(-2) ?? "") && known.has(value),
+  );
+  if (entries.length === 0) return text;
+  const names = entries.map(({ path }) => path.at(-1));
+  const cib = sessionIfKnown(deployment, properties)?.cibCache.lastCib?.text ?? "";
+  const present = pairsInCib(cib).filter(({ name }) => names.includes(name));
+  return maskSecrets(text, [...entries.map((entry) => entry.text), ...present.map(({ value }) => value)]);
+}
+
+/** Returns a result without an id if the object no longer exists. Pulumi then removes the resource from the state. */
+async function read(
+  context: HandlerContext,
+  id: string,
+  stored: Properties,
+): Promise<{ id?: string; props?: Properties; inputs?: Properties }> {
+  const state = asInputs(withoutHiddenInputs(stored));
+  if (isForgotten(context, state)) return {};
+  const { type } = context;
+  const session = await presentSession(context, state);
+  const current = await type.read({ session, state }).catch((error: unknown) => {
+    throw withAccessAdvice(error, session, state);
+  });
+  if (current === undefined) return {};
+  // A state without an identity gets one in its next update, so that a refresh after an upgrade changes nothing. New boot
+  // ids also wait for that, so that a refresh after a restart of the nodes changes nothing.
+  const isOutdated = state.__cluster && !looksSame(compareIdentities(state.__cluster, await identityOf(session)));
+  const props = toJson({ ...state, ...current, ...(isOutdated && (await identityField(session))) });
+  const declared = type.declaredInputs?.(props) ?? props;
+  const inputs = Object.fromEntries(
+    type.inputNames.filter((name) => declared[name] !== undefined).map((name) => [name, declared[name]]),
+  );
+  return { id, props, inputs };
 }

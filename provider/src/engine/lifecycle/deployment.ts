@@ -16,7 +16,7 @@ import { CheckedResources } from "./checkedResources";
 import { ClusterSession, type SharedClusterState, type SessionOwner } from "../session/clusterSession";
 import { ObjectOwners } from "./objectOwners";
 import { SecretSet } from "../../common/secretSet";
-import type { SecretPaths } from "./inputSecrets";
+import type { SecretPaths } from "./stateSecrets";
 import type { Service } from "./service";
 
 export interface DeploymentOptions {

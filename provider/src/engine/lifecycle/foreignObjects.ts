@@ -15,9 +15,9 @@ import {
   readMarkedCib,
   stackNames,
   waitingResources,
+  applyAndMark,
   type ForeignPart,
-} from "./ownedParts";
-import { applyAndMark } from "./ownerMarks";
+} from "./ownerMarks";
 import { predecessorOf } from "./replacements";
 import type { Applied, ChangeRequest, ResourceType } from "./resourceType";
 

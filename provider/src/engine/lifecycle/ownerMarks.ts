@@ -1,17 +1,19 @@
-/** Writes the owner marks of what a stack creates, keeps them up to date with its name, and removes them. */
+/** Finds which stack owns each part of a resource, and writes and removes the owner marks. See pacemaker/marks/owner.ts. */
 import { transact } from "../../pacemaker/transaction/transact";
 import type { Inputs, Properties } from "../manifest/inputs";
 import type { Part } from "../manifest/typeFacts";
-import { isMarkedBy, markedIds, objectMark, ownerOf } from "../../pacemaker/marks/owner";
+import { isMarkedBy, markedIds, objectMark, ownerOf, namedMark } from "../../pacemaker/marks/owner";
 import type { Cib } from "../../pacemaker/model/cib";
 import { propertySets, unconditionalValues } from "../../pacemaker/model/settings";
 import { parseBoolean } from "../../pacemaker/model/values";
 import { removeClusterMarks, writeClusterMarks, type PcsCommand } from "../../pacemaker/pcs/commands";
 import type { ClusterSession } from "../session/clusterSession";
 import { messageOf } from "./boundary";
-import { partsOf, readMarkedCib, stackNames } from "./ownedParts";
 import { isBeingReplaced } from "./replacements";
 import type { Applied, ChangeRequest, ResourceType } from "./resourceType";
+import { observeShared } from "../../pacemaker/cib/cibReader";
+import { describeResource } from "../manifest/manifest";
+import { stagedMark } from "../../pacemaker/model/markNames";
 
 const writeMarks = (parts: readonly Part[], stack: string): PcsCommand[] =>
   parts.length === 0 ? [] : [writeClusterMarks(Object.fromEntries(parts.map(({ mark }) => [mark, stack])))];
@@ -115,4 +117,61 @@ async function changeMarks(
   await transact(session, `mark ${resourceId}`, ({ cib }) => plan(cib)).catch((error: unknown) =>
     session.reporter.warn(resourceId, `its owner mark could not be changed: ${messageOf(error)}`),
   );
+}
+
+// Finds what a resource has in the cluster, and which stack owns each part. See pacemaker/marks/owner.ts.
+
+/** A part that another stack has created. */
+export interface ForeignPart extends Part {
+  readonly owner: string;
+}
+
+export function partsOf(type: ResourceType, cib: Cib, inputs: Inputs): readonly Part[] {
+  const name = inputs.resourceId;
+  if (type.declaredSettings) return type.declaredSettings(cib, inputs);
+  if (type.outsideCib) return [{ name, mark: namedMark(type.name, name), exists: true }];
+  const id = type.markedId?.(inputs) ?? name;
+  return [{ name, mark: objectMark(id), exists: cib.ids.has(id) }];
+}
+
+/** Returns the resources in a group or a clone that the program declares too. It may also list those of other stacks. */
+export function declaredContents({ program }: ClusterSession, type: ResourceType, cib: Cib, inputs: Inputs): Part[] {
+  return describeResource(type, inputs)
+    .contents.filter((id) => program.isDeclared(id) && cib.ids.has(id))
+    .map((id) => ({ name: id, mark: objectMark(id), exists: true }));
+}
+
+/** Returns the stopped resources that the create or update of this one would start. */
+export function waitingResources(cib: Cib, { resourceId }: Inputs): Part[] {
+  return [...cib.primitives.values()]
+    .filter(({ meta }) => meta[stagedMark] === resourceId)
+    .map(({ id }) => ({ name: id, mark: objectMark(id), exists: true }));
+}
+
+/**
+ * Returns the names under which this stack may have marked a resource: its present one, and the one in the state. They
+ * differ after `pulumi stack rename` and `pulumi state move`. The list is empty outside of a stack, and for a `Cluster`,
+ * which has marks of its own on the nodes.
+ */
+export function stackNames({ deployment }: ClusterSession, type: ResourceType, state: Properties = {}): string[] {
+  return type.ownsConnection ? [] : [deployment.stack, state.__stack].filter((name) => typeof name === "string");
+}
+
+/** Returns the field of the state that records the stack's name. */
+export function stackField({ deployment: { stack } }: ClusterSession, type: ResourceType): { __stack?: string } {
+  return type.ownsConnection || stack === undefined ? {} : { __stack: stack };
+}
+
+/** Returns the parts whose mark has none of the names. */
+export function foreignAmong(cib: Cib, parts: readonly Part[], names: readonly string[]): ForeignPart[] {
+  return parts.flatMap((part) => {
+    const owner = ownerOf(cib, part.mark);
+    return owner === undefined || names.includes(owner) ? [] : [{ ...part, owner }];
+  });
+}
+
+/** Returns the CIB with the marks. Files can be managed while Pacemaker is stopped, and the result is undefined then. */
+export async function readMarkedCib(session: ClusterSession, type: ResourceType): Promise<Cib | undefined> {
+  const read = observeShared(session).then(({ cib }) => cib);
+  return type.outsideCib ? read.catch(() => undefined) : read;
 }

@@ -6,7 +6,14 @@ import type { Properties, Inputs } from "../manifest/inputs";
 import type { Prediction } from "../manifest/typeFacts";
 import { parseRestartDurations, computeEffects, type Effect } from "./effects";
 import { isClusterUnreachableError } from "../../inspect/preflight/preflight";
-import type { Operation, OperationResult, DryRunResult } from "./operation";
+import {
+  indexPredecessors,
+  comesBefore,
+  createsDependency,
+  type Operation,
+  type OperationResult,
+  type DryRunResult,
+} from "./operation";
 import { createShadowCluster, type ShadowCluster } from "./shadow/cluster";
 import { withPlacementAlternatives } from "./alternatives";
 import type { ShadowState } from "./shadow/state";
@@ -27,9 +34,8 @@ import { asInputs } from "../lifecycle/context";
 import { applyAsOwner, staysWithOwner } from "../lifecycle/foreignObjects";
 import { assertAddressMayFloat } from "../lifecycle/floatingAddress";
 import { warnOfUnlistedMembers } from "../lifecycle/validate";
-import { fillSecretsFromCib, withHiddenAsUnknown } from "./hiddenValues";
+import { fillSecretsFromCib, withHiddenAsUnknown } from "./secrets";
 import { locateOperations, belongsToOtherCluster, hostsOf } from "./otherClusters";
-import { indexPredecessors, comesBefore, createsDependency } from "./order";
 import { explainStoppedResources } from "./stoppedResources";
 import { needsPackageFile } from "../lifecycle/providedFiles";
 import { errorMessage } from "../../common/errors";

@@ -1,10 +1,13 @@
-/** What a dry run is given, and what it finds out for each operation. */
+/** What a dry run is given, in which order it applies the operations, and what it finds out for each. */
 import type { ResourceType } from "../lifecycle/resourceType";
 import type { Properties } from "../manifest/inputs";
 import type { Prediction, Verb } from "../manifest/typeFacts";
 import type { Sameness } from "../../pacemaker/model/identity";
 import type { FileChanges } from "./fileChanges";
 import type { ShadowCluster } from "./shadow/cluster";
+import { neededFile } from "../lifecycle/providedFiles";
+import { describeResource } from "../manifest/manifest";
+import { groupEntries } from "../../common/groups";
 
 /** One operation that Pulumi is going to perform on a resource. */
 export interface Operation {
@@ -40,4 +43,46 @@ export interface DryRunResult {
   readonly results: readonly OperationResult[];
   /** By id of each declared resource that would not run afterwards: the reasons, one sentence per entry. */
   readonly stopped: ReadonlyMap<string, readonly string[]>;
+}
+
+/**
+ * Returns a function that gives the indexes of an operation's possible predecessors: the operations with its own URN or
+ * with a URN in `after`. For a delete, every operation is a possible predecessor.
+ */
+export function indexPredecessors(operations: readonly Operation[]): (operation: Operation) => ReadonlySet<number> {
+  const indexesByUrn = groupEntries(operations.map(({ urn }, position) => [urn, position]));
+  const allIndexes = new Set(operations.keys());
+  return ({ verb, urn, after }) =>
+    verb === "delete"
+      ? allIndexes
+      : new Set([urn, ...after].flatMap((predecessorUrn) => indexesByUrn.get(predecessorUrn) ?? []));
+}
+
+/** Whether Pulumi must finish `first` before it starts `second`. */
+export function comesBefore(first: Operation, second: Operation): boolean {
+  if (first === second) return false;
+  const isDelete = (operation: Operation) => operation.verb === "delete";
+  // The delete of a replacement runs early, so it never waits for an ordinary delete.
+  if (isDelete(first) && isDelete(second))
+    return (first.isReplacement || !second.isReplacement) && second.after.includes(first.urn);
+  // A replaced resource is deleted before its create. All other deletes run last.
+  if (isDelete(first)) return first.isReplacement && first.urn === second.urn;
+  if (isDelete(second)) return !second.isReplacement;
+  return second.after.includes(first.urn);
+}
+
+/** Whether `supplier` creates a resource or a file that `dependent` needs. */
+export function createsDependency(supplier: Operation, dependent: Operation): boolean {
+  if (supplier.type.providedFiles) {
+    const file = neededFile(supplier, dependent);
+    const previousFiles = supplier.type.providedFiles(supplier.previous ?? {});
+    return (
+      file !== undefined && !previousFiles.includes(file) && dependent.verb === "create" && !dependent.type.isPassive
+    );
+  }
+  return (
+    supplier.verb === "create" &&
+    dependent.verb !== "delete" &&
+    describeResource(dependent.type, dependent.inputs).references.includes(String(supplier.inputs.resourceId))
+  );
 }

@@ -3,25 +3,22 @@
  * single dry run simulates all changes, reports the outcome for each resource, and refuses changes that exceed
  * `maxDisruption`.
  */
-import type { Properties } from "../manifest/inputs";
+import { connectionOf, type Properties } from "../manifest/inputs";
 import { findPreflightError, type PreflightTimeout } from "../../inspect/preflight/preflight";
 import { groupByCluster } from "../session/sameCluster";
 import type { Operation } from "./operation";
 import { warmUpDryRun } from "./warmUp";
 import { observeShared } from "../../pacemaker/cib/cibReader";
-import { connectionOf } from "../manifest/inputs";
 import { PacemakerError } from "../../common/errors";
 import { timeoutAdvice } from "../../common/timeoutFactor";
 import { withoutHiddenInputs } from "../lifecycle/boundary";
-import { disruptionError, type DisruptionViolation } from "./disruption/error";
+import { disruptionError, findViolations, type DisruptionViolation } from "./disruption/violations";
 import { holdsUnknown } from "../lifecycle/schema";
-import { findViolations } from "./disruption/violations";
 import { findUnsafeTakeover } from "./earlyTakeover";
-import { findUnsuitableGate } from "./gate";
 import { reportAddressesInUse } from "./lintFindings";
 import { hasWork, shadowEffects, dryRunEffects, effectsForDisplay, dryRun } from "./dryRun";
 import { changesCluster, warnOfUnsurvivedLosses, reportDryRun } from "./messages";
-import { asInputs, type HandlerContext, sessionIfKnown } from "../lifecycle/context";
+import { asInputs, sessionIfKnown, type HandlerContext } from "../lifecycle/context";
 import { resourceInfoOf } from "../manifest/codec";
 import type { CheckedResource } from "../lifecycle/checkedResources";
 import type { Deployment } from "../lifecycle/deployment";
@@ -29,6 +26,8 @@ import type { ClusterSession } from "../session/clusterSession";
 import { describeResource } from "../manifest/manifest";
 import { isUnannounced } from "../../pacemaker/model/addresses";
 import { neededFile } from "../lifecycle/providedFiles";
+import { outlineProgram } from "../../pacemaker/model/outline";
+import { findDeclaredGateError } from "../changes/gate";
 
 /**
  * The time limit for previewing the whole program. It is long because that takes several steps, each with its own
@@ -277,4 +276,15 @@ async function dryRunAndReport(
   // A program that is refused needs no simulation of node losses.
   if (violations.length === 0 && surviving.length > 0) await warnOfUnsurvivedLosses(session, run, surviving);
   return violations;
+}
+
+/**
+ * The check of each resource does the same, but cannot judge one whose group or clone has an Output for its id.
+ *
+ * @param program the resources that the Pulumi program declares for one cluster
+ */
+function findUnsuitableGate(program: readonly CheckedResource[]): PacemakerError | undefined {
+  if (program.some(({ type, inputs }) => !type.outsideCib && holdsUnknown(inputs))) return undefined;
+  const declarations = program.map(({ type, inputs }) => describeResource(type, inputs));
+  return findDeclaredGateError(outlineProgram(declarations, declarations));
 }

@@ -1,8 +1,8 @@
 /** Builds the base class of every resource class in the SDK. */
 import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 import type { Connection } from "../../common/connection";
 import { connectionInput, connectionSecrets, type ConnectionArgs } from "./connection";
-import { buildResourceOptions } from "./options";
 import { declareResource } from "./collectManifest";
 import { declarePart } from "./componentParts";
 import type { PlacementName } from "./placementArgs";
@@ -145,4 +145,24 @@ export function resourceClass<Args extends CommonArgs, Own>({
     }
   }
   return BaseResource as unknown as ResourceClass<Args, Own>;
+}
+
+/**
+ * Returns the user's options with `deleteBeforeReplace`, and with the given aliases and secret outputs added. Ids are
+ * unique in a CIB, so the old object must be deleted first. Setting the flag in `diff` is not enough, because Pulumi
+ * ignores that for a forced replacement (`--replace`, `pulumi state taint`).
+ */
+function buildResourceOptions(
+  options: pulumi.CustomResourceOptions | undefined,
+  aliases: readonly pulumi.Alias[] = [],
+  secretOutputs: readonly string[] = [],
+): pulumi.CustomResourceOptions {
+  return {
+    ...options,
+    deleteBeforeReplace: true,
+    ...(secretOutputs.length > 0
+      ? { additionalSecretOutputs: [...(options?.additionalSecretOutputs ?? []), ...secretOutputs] }
+      : {}),
+    ...(aliases.length > 0 ? { aliases: [...(options?.aliases ?? []), ...aliases] } : {}),
+  };
 }

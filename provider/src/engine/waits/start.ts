@@ -2,8 +2,7 @@
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { observe, observeRecent, type Observation, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { withLaterGroupMembers, type Cib, type Primitive } from "../../pacemaker/model/cib";
-import { waitTimeoutSeconds } from "./timeout";
-import { attributeDampeningMs } from "./dampening";
+import { waitTimeoutSeconds, attributeDampeningMs } from "./timeout";
 import { collectEvidence } from "../../inspect/diagnosis/collectEvidence";
 import { enableResourceCommand, explainNotStarted, diagnoseNotStarted } from "../../inspect/diagnosis/explain";
 import { tolerateStartIfHeld, warnIfHeld } from "./operatorHold";

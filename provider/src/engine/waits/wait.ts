@@ -6,10 +6,9 @@ import { hasOperationInProgress, withoutPendingMonitors, type ClusterStatus } fr
 import { isDcIdle, observeScheduledActions, scheduledActionsFor } from "../../pacemaker/cib/schedulerReader";
 import { isNodeLostError, type NodeClient } from "../../pacemaker/nodes/nodeSet";
 import type { Diagnostic } from "../../inspect/diagnosis/diagnostic";
-import { formatFindings } from "../../common/finding";
+import { formatFindings, formatFinding } from "../../common/finding";
 import { poll, pollNeverEnds } from "../../common/poll";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
-import { describeProgress } from "./progress";
 
 /** Describes the state that `waitFor` waits for. */
 export interface WaitOptions<Result> {
@@ -226,4 +225,30 @@ async function statusIfNothingScheduled(
   const plans = await planning.catch(ignoreLostNode);
   const isPlanned = plans?.actions.some(({ resource, blocked }) => ids.includes(resource) && !blocked);
   return !plans || isPlanned ? undefined : { ...status, resources: plans.resources };
+}
+
+/** The maximum number of resources that one progress line names. */
+const maxListedResources = 5;
+
+/**
+ * Lists the states of the resources that are not yet in the awaited state. If no single resource can be identified,
+ * lists the states of all of them. If the diagnostics contain no resource states, returns the first diagnostic.
+ */
+function describeProgress(
+  status: ClusterStatus,
+  diagnostics: readonly Diagnostic[],
+  isResourceReady?: (status: ClusterStatus, id: string) => boolean,
+): string {
+  const states = diagnostics.filter(({ code }) => code === "stopped" || code === "resource-state");
+  if (states.length === 0) return diagnostics[0] ? formatFinding(diagnostics[0]) : "";
+  const unready = states.filter(({ subject }) => !isResourceReady?.(status, subject));
+  const listed = unready.length > 0 ? unready : states;
+  const phrases = listed.slice(0, maxListedResources).map((state) => {
+    const { role, pending } = status.resources.get(state.subject) ?? {};
+    // A resource whose first monitor is still pending already has the role Started.
+    const note = pending !== undefined && pending !== role ? ` (pending: ${pending})` : "";
+    return formatFinding(state) + note;
+  });
+  if (listed.length > phrases.length) phrases.push(`and ${listed.length - phrases.length} more`);
+  return phrases.join("; ");
 }

@@ -6,7 +6,7 @@ import type { FilesNode } from "../../engine/files/inspect";
 import type { NodeRollout } from "../../engine/files/nodeRollout";
 import type { Activation } from "../../engine/files/rollout";
 import type { CommandReport } from "../../engine/files/script";
-import type { SecretPaths } from "../../engine/lifecycle/inputSecrets";
+import type { SecretPaths } from "../../engine/lifecycle/stateSecrets";
 import { digestOf, type DesiredFile } from "../../pacemaker/model/files";
 import { postfixFilePaths, resolvePostfixPath, mapSourcePaths, type DeclaredPostfix } from "./model/desiredFiles";
 import {
@@ -16,7 +16,7 @@ import {
   type SettingChange,
   type SettingTexts,
 } from "./model/secretSettings";
-import { disruptionError, effectiveDisruptionLimit } from "../../engine/preview/disruption/error";
+import { disruptionError, effectiveDisruptionLimit } from "../../engine/preview/disruption/violations";
 import { exceedsLimit } from "../../engine/preview/effects";
 import {
   entryChangesSchema,

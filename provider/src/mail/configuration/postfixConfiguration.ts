@@ -1,7 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { resourceClass, type CommonOutputs } from "../../engine/sdk/resource";
 import type { ConnectionArgs } from "../../engine/sdk/connection";
-import type { GateArgs } from "../../engine/sdk/disruption";
+import type { GateArgs } from "../../engine/sdk/args";
 import { assertContentSizes, secretContents, type SynchronizedFileArgs } from "../../resources/files/secretFiles";
 import { filesTraits } from "../../pacemaker/model/traits";
 import { isCertificateOnly } from "../../common/certificateOnly";

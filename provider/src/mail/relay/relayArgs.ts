@@ -2,7 +2,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { ClusterArgs, ClusterHostArgs } from "../../machines/cluster/cluster";
 import type { ConnectionArgs } from "../../engine/sdk/connection";
-import type { GateArgs } from "../../engine/sdk/disruption";
+import type { GateArgs } from "../../engine/sdk/args";
 import type { PostfixArgs } from "../configuration/postfixConfiguration";
 import type { RequiredServiceArgs, SmtpStackArgs } from "../stack/stackArgs";
 

@@ -12,20 +12,19 @@ import { warnOfDrainLimits } from "../queues/drainLimits";
 import { warnOfPostfixMoves } from "../queues/moveWarnings";
 import { assertNoMailStranded, warnOfMailLeftBehind } from "../queues/strandedMail";
 import { isOnSpool } from "../spool/model/locate";
-import { recordAcceptedDifferences, recordVerifySync } from "./acceptedDifferences";
 import {
+  recordAcceptedDifferences,
+  recordVerifySync,
   assertDeleteStrandsNoMail,
   checkPlannedPostfix,
   checkPostfix,
   checkSpoolOnNewNodes,
   warnOfChangedPostfix,
+  refreshPostfix,
 } from "./checks";
-import { checkQueuedMail } from "./groupChecks";
-import { assertGroupStopStrandsNoMail } from "./groupQueues";
+import { checkQueuedMail, assertGroupStopStrandsNoMail, checkPostfixListens } from "./groupChecks";
 import { assertPostfixNotBoundTo } from "./instance";
-import { checkPostfixListens } from "./listening";
 import { assertUnitChangeStrandsNoMail, readQueuesOutput } from "./mailQueues";
-import { refreshPostfix } from "./refresh";
 import { assertSamePostfix } from "./setup";
 import { postfixUnitSetup } from "./unitSetup";
 import { assertNotUsedByPostfix } from "./usedByPostfix";

@@ -10,8 +10,7 @@ import {
   noresetInputs,
   graceConstraints,
 } from "../../pacemaker/model/stackAgents";
-import { ColocationConstraint } from "../../resources/constraints/colocationConstraint";
-import { OrderConstraint } from "../../resources/constraints/orderConstraint";
+import { ColocationConstraint, OrderConstraint } from "../../resources/constraints/constraints";
 import {
   declareAgent,
   declareClonedAgent,

@@ -12,9 +12,8 @@ import {
   type HealthCheckTiming,
 } from "../../pacemaker/model/healthCheck";
 import { postfixInstanceOfUnit } from "../model/instance";
-import { ColocationConstraint } from "../../resources/constraints/colocationConstraint";
+import { ColocationConstraint, LocationConstraint } from "../../resources/constraints/constraints";
 import type { FloatingIp } from "../../resources/floatingIp/floatingIp";
-import { LocationConstraint } from "../../resources/constraints/locationConstraint";
 import { declareClonedAgent, identifyAgent, lastToStart, type AgentOwner, type BindAgents } from "./agentResources";
 import { deriveFromId, type StackContext } from "./stackContext";
 import { inputError } from "../../engine/sdk/errorWithoutStack";

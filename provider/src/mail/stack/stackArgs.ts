@@ -1,8 +1,14 @@
 /** The inputs of the SmtpStack component. */
 import type * as pulumi from "@pulumi/pulumi";
-import type { AttributeValue, StandbyKind, TimeoutsArgs, VerifyArgs } from "../../engine/sdk/args";
+import type {
+  AttributeValue,
+  StandbyKind,
+  TimeoutsArgs,
+  VerifyArgs,
+  GateArgs,
+  SurvivalArgs,
+} from "../../engine/sdk/args";
 import type { ConnectionArgs } from "../../engine/sdk/connection";
-import type { GateArgs, SurvivalArgs } from "../../engine/sdk/disruption";
 import type { NodeScoreArgs } from "../../engine/sdk/placementArgs";
 import type { PostfixArgs } from "../configuration/postfixConfiguration";
 

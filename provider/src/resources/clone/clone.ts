@@ -1,7 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { AttributeValue } from "../../engine/sdk/args";
+import type { AttributeValue, GateArgs } from "../../engine/sdk/args";
 import type { ConstraintArgs } from "../../engine/sdk/constraint";
-import type { GateArgs } from "../../engine/sdk/disruption";
 import { createPlacementConstraints, validatePlacementArgs, withoutPlacement } from "../constraints/placement";
 import type { PlacementArgs } from "../../engine/sdk/placementArgs";
 import { idOf, type ResourceReference } from "../../engine/sdk/reference";

@@ -1,9 +1,7 @@
 /** The `prefers`, `avoids`, `with` and `after` inputs, which declare constraints on the resource itself. */
 import * as pulumi from "@pulumi/pulumi";
-import { ColocationConstraint } from "./colocationConstraint";
+import { ColocationConstraint, LocationConstraint, OrderConstraint } from "./constraints";
 import type { ConnectionArgs } from "../../engine/sdk/connection";
-import { LocationConstraint } from "./locationConstraint";
-import { OrderConstraint } from "./orderConstraint";
 import type { WithArgs, AfterArgs, PlacementArgs } from "../../engine/sdk/placementArgs";
 import { idOf, knownId, type ResourceReference } from "../../engine/sdk/reference";
 

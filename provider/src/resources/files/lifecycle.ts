@@ -7,26 +7,27 @@ import type { CommonInputs, Properties } from "../../engine/manifest/inputs";
 import type { OutsideCib } from "../../engine/manifest/typeFacts";
 import type { Disruption } from "../../pacemaker/model/disruption";
 import { exceedsLimit } from "../../engine/preview/effects";
-import { disruptionError, effectiveDisruptionLimit } from "../../engine/preview/disruption/error";
+import { disruptionError, effectiveDisruptionLimit } from "../../engine/preview/disruption/violations";
 import { isFilesPlanEmpty, planFiles } from "../../pacemaker/plan/files";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { Applied, ResourceType } from "../../engine/lifecycle/resourceType";
 import { filesTraits } from "../../pacemaker/model/traits";
 import type { ClusterStatus } from "../../pacemaker/model/status";
-import { RolloutRecord } from "../../engine/files/record";
+import { RolloutRecord } from "../../engine/files/marks";
 import { sameIdReplacementInputs } from "../../engine/lifecycle/replacements";
 import { findNodesOnRecord, findUnlistedNodes, forgetFiles, readMarkedNodes, writeRevisions } from "./outdatedNodes";
-import { keepCheckedPlan, takeCheckedPlan } from "./checkedPlans";
-import { describeRestoration, findRewrittenPaths } from "./discardedContent";
-import { keepCopies } from "../../engine/files/copies";
 import {
-  type DeclaredFiles,
-  type RolloutPlan,
-  type PreviousRollout,
+  keepCheckedPlan,
+  takeCheckedPlan,
   planRollout,
   buildNodeRollouts,
   findForeignContent,
+  type DeclaredFiles,
+  type RolloutPlan,
+  type PreviousRollout,
 } from "./rolloutPlan";
+import { describeRestoration, findRewrittenPaths } from "./foreignContent";
+import { keepCopies } from "../../engine/files/copies";
 import {
   warnOfDiscardedContent,
   warnOfSecretFiles,

@@ -6,8 +6,7 @@ import { isPackageFile } from "../../pacemaker/model/files";
 import { groupEntries } from "../../common/groups";
 import { indent } from "../../common/reporter";
 import { encodeFileChanges, formatFileChanges } from "../../engine/preview/fileChanges";
-import { describeDiscardedContent } from "./discardedContent";
-import { describeCopies } from "./foreignContent";
+import { describeDiscardedContent, describeCopies } from "./foreignContent";
 import { describeSecretFiles } from "./permissions";
 import { type DeclaredFiles, type RolloutPlan, type PreviousRollout, findForeignContent } from "./rolloutPlan";
 

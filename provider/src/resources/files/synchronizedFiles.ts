@@ -2,7 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { resourceClass, type CommonOutputs } from "../../engine/sdk/resource";
 import { assertContentSizes, secretContents, type SynchronizedFileArgs } from "./secretFiles";
 import type { ConnectionArgs } from "../../engine/sdk/connection";
-import type { GateArgs } from "../../engine/sdk/disruption";
+import type { GateArgs } from "../../engine/sdk/args";
 import { filesTraits } from "../../pacemaker/model/traits";
 
 /** `SynchronizedFileArgs` as an output. A field is empty if the program leaves it open and declares no `mode`. */

@@ -1,9 +1,8 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { GateArgs } from "../../engine/sdk/disruption";
+import type { GateArgs, AttributeValue, MemberArgs } from "../../engine/sdk/args";
 import { createPlacementConstraints, validatePlacementArgs, withoutPlacement } from "../constraints/placement";
 import type { PlacementArgs } from "../../engine/sdk/placementArgs";
 import { resourceClass, type MemberOutputs } from "../../engine/sdk/resource";
-import type { AttributeValue, MemberArgs } from "../../engine/sdk/args";
 import { addressTraits } from "../../pacemaker/model/traits";
 
 export interface FloatingIpArgs extends MemberArgs, GateArgs, PlacementArgs {

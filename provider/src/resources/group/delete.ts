@@ -2,7 +2,7 @@
 import { observeRecent } from "../../pacemaker/cib/cibReader";
 import type { Plan } from "../../pacemaker/transaction/plan";
 import { movingMark } from "../../pacemaker/model/markNames";
-import { abandonContainer, isAbandoned } from "../../engine/changes/marks/abandonedGroup";
+import { abandonContainer, isAbandoned, type Survivors } from "../../engine/changes/marks/abandonedGroup";
 import { markDependentsDirty } from "../../engine/changes/marks/restore";
 import {
   keepDisabledCommands,
@@ -12,8 +12,7 @@ import {
 } from "../../engine/changes/leaveGroup";
 import { holdDependents } from "../../engine/changes/marks/holdDependents";
 import { expectedRemovalPredicate, warnAboutLostReferences } from "../../engine/changes/references";
-import { withStoppedResourcesInError, stopResources } from "../../engine/changes/stop";
-import { waitForDependentDeletes } from "../../engine/changes/deleteOrder";
+import { withStoppedResourcesInError, stopResources, waitForDependentDeletes } from "../../engine/changes/stop";
 import { abandonTakeover, returnToServingNode } from "../../engine/changes/takeover";
 import { transact } from "../../pacemaker/transaction/transact";
 import type { Cib, Group } from "../../pacemaker/model/cib";
@@ -30,12 +29,12 @@ import { hotStandbyParts } from "../../pacemaker/plan/hotStandby";
 import { toDeclaredGroup } from "./plan";
 import { dissolveEveryNode, withoutCloneBindings } from "./everyNode";
 import { deleteHotStandby } from "./hotStandby";
-import { findSurvivors } from "./survivors";
 import { isBeingReplaced } from "../../engine/lifecycle/replacements";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { DeleteRequest } from "../../engine/lifecycle/resourceType";
 import { findStoppedFormerMembers, mustBeStartedByGroup, startFormerMembers } from "./formerMembers";
 import type { State } from "./schema";
+import { keptResourcesOf } from "../../engine/lifecycle/keptResources";
 
 export async function deleteGroup({ session, state, isRollback }: DeleteRequest<State>): Promise<void> {
   await waitForDependentDeletes(session, state.resourceId);
@@ -182,4 +181,40 @@ function planGroupDeletion(session: ClusterSession, state: State): Plan {
       ...(members.length > 0 ? [...removeMembersCommands(current, group, members), ...roleCommands] : []),
     ];
   };
+}
+
+// Determines which members outlive their group. Pulumi deletes a group before its members, and does not tell the
+// provider whether it will delete the members too.
+
+const memberTypeNames = ["floatingIp", "systemdResource", "primitive"];
+
+/**
+ * Returns the members that are known to stay after the group is deleted, and those that may stay. A member counts as
+ * deleted only if the run covers all resources, the program no longer declares it in the group, Pulumi does not
+ * retain it, and no other stack owns it.
+ *
+ * @param group the state of the group that is deleted
+ */
+function findSurvivors(
+  session: ClusterSession,
+  group: { readonly resourceId: string },
+  members: readonly string[],
+): Survivors {
+  const kept = keptResourcesOf(group);
+  const isTargeted = session.pulumi.isTargeted();
+  const isStillMember = (id: string): boolean =>
+    memberTypeNames.some(
+      (typeName) =>
+        (session.program.declaredAs(typeName, id) as { group?: string } | undefined)?.group === group.resourceId,
+    );
+  const staying = members.filter(
+    (id) =>
+      isStillMember(id) ||
+      session.program.isForeign(id) ||
+      kept.retained.includes(id) ||
+      // An untargeted run fails before any delete if a resource is protected. If such a run gets here, the recorded
+      // protection is outdated.
+      (isTargeted && kept.protected.includes(id)),
+  );
+  return { staying, uncertain: isTargeted ? members.filter((id) => !staying.includes(id)) : [] };
 }

@@ -46,7 +46,7 @@ import {
 import { describeBindingDrift, describeSurplusBans } from "../../pacemaker/plan/requiredServices";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import { isOwnOn } from "../../engine/manifest/queries";
-import { assertGroupUnreferenced } from "./declaredReferences";
+import { assertGroupUnreferenced } from "./plan";
 
 /**
  * Creates or updates a hot standby, or converts between hot standby and an ordinary group.

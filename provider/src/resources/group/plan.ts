@@ -17,6 +17,11 @@ import type { DeclaredGroup } from "../../pacemaker/plan/group";
 import { hotStandbyParts, planGroupOrHotStandby, type PreviousGroup } from "../../pacemaker/plan/hotStandby";
 import type { ClusterSession } from "../../engine/session/clusterSession";
 import type { Inputs } from "./schema";
+import { isInNetworkNamespace } from "../../pacemaker/model/addresses";
+import { parsePrefix } from "../../pacemaker/model/values";
+import { hotStandbyAddresses } from "../../pacemaker/model/hotStandby";
+import { describeDeclared } from "../../pacemaker/plan/carriedReferences";
+import { assertNoProblems } from "../../pacemaker/plan/refusals";
 
 export function toDeclaredGroup(inputs: Inputs): DeclaredGroup {
   return {
@@ -92,4 +97,34 @@ export function withWaitingMembersInError(cib: Cib, { resourceId, members }: Inp
       `${resourceId}: the members that were already created (${waiting.join(", ")}) stay stopped until you fix this error and run "pulumi up" again. ${error.message}`,
     );
   }
+}
+
+/**
+ * Returns the IP address of an IPaddr2 member as a list of one. The list is empty for other agents, and for an address
+ * in a network namespace.
+ */
+export function addressOf(cib: Cib, member: string) {
+  const primitive = cib.primitives.get(member);
+  if (primitive?.agent !== "ocf:heartbeat:IPaddr2") return [];
+  const { ip, cidr_netmask: netmask } = primitive.options;
+  if (ip === undefined || isInNetworkNamespace(primitive)) return [];
+  const prefix = netmask === undefined ? netmask : parsePrefix(netmask);
+  return [{ resource: member, ip, ...(prefix === undefined ? {} : { cidrNetmask: prefix }) }];
+}
+
+/**
+ * The plan knows the objects of a program by their owner marks. This also finds those that have none.
+ *
+ * @throws PacemakerError (conflict) if the program declares a constraint on the group that the change would delete
+ */
+export function assertGroupUnreferenced({ program }: ClusterSession, cib: Cib, group: DeclaredGroup): void {
+  const [from, to] = [group.id, hotStandbyAddresses(group)[0]];
+  if (group.standby !== "hot" || !cib.groups.has(from) || to === undefined) return;
+  const declared = program.declaredOn([from]);
+  assertNoProblems(
+    `${from} cannot change to hot standby, which deletes the group`,
+    cib.references
+      .filter(({ id, resources }) => resources.includes(from) && declared.includes(id))
+      .map(({ kind, id }) => describeDeclared(kind, id, { from, to })),
+  );
 }

@@ -1,9 +1,8 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { GateArgs, SurvivalArgs } from "../../engine/sdk/disruption";
+import type { GateArgs, SurvivalArgs, ResourceArgs, StandbyKind } from "../../engine/sdk/args";
 import { createPlacementConstraints, validatePlacementArgs, withoutPlacement } from "../constraints/placement";
 import type { PlacementArgs } from "../../engine/sdk/placementArgs";
 import { resourceClass, type CommonOutputs } from "../../engine/sdk/resource";
-import type { ResourceArgs, StandbyKind } from "../../engine/sdk/args";
 import { groupTraits } from "../../pacemaker/model/traits";
 
 export interface ResourceGroupArgs extends ResourceArgs, GateArgs, SurvivalArgs, PlacementArgs {

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { assertNoSecondManager } from "../../pacemaker/systemd/managedUnits";
 import { findActiveNode } from "../../engine/waits/activeNode";
 import { assertOptionsMatchMetadata, findReloadableOptions } from "../../inspect/preflight/agents";
-import { type ClusterReader, observeShared } from "../../pacemaker/cib/cibReader";
+import { observeShared, type ClusterReader } from "../../pacemaker/cib/cibReader";
 import { hasRecordedReplacement, sameIdReplacementInputs } from "../../engine/lifecycle/replacements";
 import { removeGateMarks } from "../../engine/changes/gate";
 import { assertAddressNotInUse } from "../../pacemaker/model/addresses";
@@ -22,13 +22,41 @@ import { maxDisruptionSchema, objectSchema } from "../commonSchema";
 import { define, inputsOf } from "../../engine/lifecycle/define";
 import { asStrings, attributes, checkOwnId, id, strandedMail, text, unit } from "../../engine/lifecycle/schema";
 import { assertChangedAddressIsFree, declaredAddress } from "./declaredAddress";
-import { declaresGate, planGate, readGateMarks } from "./gate";
 import { importedMeta, importedValues } from "./importedInputs";
 import { readOptions } from "./optionSpellings";
 import { primitiveLifecycle } from "./lifecycle";
 import { operationsSchema, declaredOperations } from "./operationsSchema";
 import { agentPaths } from "./agentPaths";
 import { PacemakerError } from "../../common/errors";
+import { incomplete } from "../../engine/lifecycle/changedInputs";
+import { hasGateMarks, planGateMarks } from "../../pacemaker/marks/gate";
+import { isGate } from "../../pacemaker/model/gate";
+import type { PcsCommand } from "../../pacemaker/pcs/commands";
+import type { ClusterSession } from "../../engine/session/clusterSession";
+
+// What a Primitive does in addition if it is the gate of an SmtpStack with `waitForQuorum: false`.
+
+interface Declared {
+  readonly resourceId: string;
+  readonly agent: string;
+  readonly options?: Parameters<typeof asStrings>[0];
+}
+
+const declaresGate = ({ resourceId, agent, options }: Declared): boolean =>
+  isGate({ id: resourceId, agent, options: asStrings(options) });
+
+const planGate = (cib: Cib, inputs: Declared): PcsCommand[] =>
+  declaresGate(inputs) ? planGateMarks(cib, inputs.resourceId) : [];
+
+/** No input stands for the marks, so a gate that lacks one is recorded as unfinished. */
+function readGateMarks({ reporter }: ClusterSession, cib: Cib, state: Declared): object {
+  if (!declaresGate(state) || hasGateMarks(cib, state.resourceId)) return {};
+  reporter.warn(
+    state.resourceId,
+    `a setting of "waitForQuorum: false" was removed or changed in the cluster. The next "pulumi up" restores it.`,
+  );
+  return { [incomplete]: true };
+}
 
 const agent = text(`an agent as pcs spells it, such as "ocf:heartbeat:Filesystem" or "systemd:nginx"`, (value) =>
   /^(ocf:[\w.-]+:[\w.-]+|(systemd|lsb|service):(?!-)[\w.:@\\-]+)$/.test(value),

@@ -1,7 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { AgentOptions } from "../../generated/agentOptions";
-import type { AttributeValue, ResourceArgs } from "../../engine/sdk/args";
-import type { GateArgs } from "../../engine/sdk/disruption";
+import type { AttributeValue, ResourceArgs, GateArgs } from "../../engine/sdk/args";
 import { createPlacementConstraints, validatePlacementArgs, withoutPlacement } from "../constraints/placement";
 import type { PlacementArgs } from "../../engine/sdk/placementArgs";
 import { resourceClass, type CommonOutputs } from "../../engine/sdk/resource";

@@ -1,9 +1,8 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { GateArgs } from "../../engine/sdk/disruption";
+import type { GateArgs, MemberArgs, Queue, StandbyKind } from "../../engine/sdk/args";
 import { createPlacementConstraints, validatePlacementArgs, withoutPlacement } from "../constraints/placement";
 import type { PlacementArgs } from "../../engine/sdk/placementArgs";
 import { resourceClass, type MemberOutputs } from "../../engine/sdk/resource";
-import type { MemberArgs, Queue, StandbyKind } from "../../engine/sdk/args";
 import { systemdUnitTraits } from "../../pacemaker/model/traits";
 
 export interface SystemdResourceArgs extends MemberArgs, GateArgs, PlacementArgs {

@@ -14,8 +14,7 @@ import { transact } from "../../../pacemaker/transaction/transact";
 import { movingMark } from "../../../pacemaker/model/markNames";
 import { leaveGroup, startStandalone } from "../leaveGroup";
 import { removePrimitive } from "../delete";
-import { stopResources } from "../stop";
-import { waitForDependentDeletes } from "../deleteOrder";
+import { stopResources, waitForDependentDeletes } from "../stop";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**

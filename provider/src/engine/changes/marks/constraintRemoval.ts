@@ -1,8 +1,14 @@
 /** Removes a constraint, or a resource from a constraint, without releasing a resource that is about to be deleted. */
 import type { Observation } from "../../../pacemaker/cib/cibReader";
-import { constrainedObjects, holdInPlace } from "./holdInPlace";
-import type { Cib } from "../../../pacemaker/model/cib";
-import { holdsIn, holdsWaitingFor, removeHolds } from "../../../pacemaker/marks/holds";
+import { clonedPrimitives, type Cib } from "../../../pacemaker/model/cib";
+import {
+  holdsIn,
+  holdsWaitingFor,
+  removeHolds,
+  holdBanningAllExcept,
+  holdOnNode,
+  type NewHold,
+} from "../../../pacemaker/marks/holds";
 import type { PcsCommand } from "../../../pacemaker/pcs/commands";
 import {
   constraintResourceIds,
@@ -10,6 +16,10 @@ import {
   type DeclaredConstraint,
 } from "../../../pacemaker/plan/constraint";
 import type { ClusterSession } from "../../session/clusterSession";
+import { indexById } from "../../../pacemaker/model/lookup";
+import type { Reference } from "../../../pacemaker/model/references";
+import { isTrue } from "../../../pacemaker/model/placement";
+import { findCloneInstances } from "../../waits/clone";
 
 /** What the current run does with a resource. */
 export type ResourceFate = "deleted" | "kept" | "unknown";
@@ -117,4 +127,48 @@ function expandTags(cib: Cib, ids: readonly string[]): string[] {
 /** Returns the CIB objects that a constraint on these ids applies to, without duplicates. */
 function allConstrainedObjects(cib: Cib, ids: readonly string[]): string[] {
   return [...new Set(ids.flatMap((id) => constrainedObjects(cib, id)))];
+}
+
+/**
+ * Returns the commands that keep resources in their current state. A running resource gets a preference for its current
+ * node, and a stopped one is banned from all nodes. The same applies to the promoted role of a clone.
+ *
+ * @param constraint the id of the constraint that Pulumi deletes, or that no longer names the resources
+ * @param isConstraintKept whether that constraint stays in the CIB. If not, a clone gets no preference, which would not
+ *   keep further instances from starting, and is banned from the nodes that have no instance instead.
+ */
+function holdInPlace(
+  { cib, status }: Observation,
+  constraint: string,
+  resources: readonly string[],
+  isConstraintKept: boolean,
+): PcsCommand[] {
+  return resources.flatMap((resource) => {
+    const clone = cib.clones.get(resource);
+    const primitives = clonedPrimitives(cib, clone?.content ?? resource);
+    if (primitives.length === 0) return [];
+    const keepOn = (hold: NewHold, nodes: readonly string[]): PcsCommand[] =>
+      nodes.length === 0 || (clone && !isConstraintKept)
+        ? holdBanningAllExcept(cib, hold, nodes)
+        : nodes.flatMap((node) => holdOnNode(cib, hold, node));
+    const hold: NewHold = { purpose: "deleting", constraint, resource };
+    const activeNodes = primitives.flatMap((id) => status.resources.get(id)?.nodes ?? []);
+    const { promotedNodes } = findCloneInstances(status, primitives);
+    return [
+      ...keepOn(hold, [...new Set(activeNodes)]),
+      ...(isTrue(clone?.meta.promotable) ? keepOn({ ...hold, role: "Promoted" }, promotedNodes) : []),
+    ];
+  });
+}
+
+/**
+ * Returns the objects that a constraint on this id applies to. A tag resolves to its resources, and a cloned resource
+ * to its clone.
+ */
+function constrainedObjects(cib: Cib, id: string): string[] {
+  const [tag] = cib.memo(indexById<Reference>, cib.references)([id]);
+  if (tag?.kind === "tag") return tag.resources.flatMap((resource) => constrainedObjects(cib, resource));
+  const { parent } = cib.primitives.get(id) ?? cib.groups.get(id) ?? {};
+  const clone = cib.clones.get(parent?.id ?? "");
+  return [clone?.content === id ? clone.id : id];
 }

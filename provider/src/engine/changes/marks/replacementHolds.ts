@@ -5,7 +5,7 @@ import type { Cib } from "../../../pacemaker/model/cib";
 import { deferredConstraints, holdsIn, removeHolds } from "../../../pacemaker/marks/holds";
 import { directResourceIds } from "../../../pacemaker/model/references";
 import { deleteByXPath } from "../../../pacemaker/pcs/commands";
-import { droppedConstraints, resourceAndMemberIds } from "./droppedConstraints";
+import { droppedConstraints, resourceAndMemberIds } from "./startBlockers";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**

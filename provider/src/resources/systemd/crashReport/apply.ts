@@ -3,8 +3,10 @@
  * crash of the unit to Pacemaker at once.
  */
 import type { CommonInputs } from "../../../engine/manifest/inputs";
-import { crashReportFiles, dropInFolder, dropInPath } from "./dropIn";
 import {
+  crashReportFiles,
+  dropInFolder,
+  dropInPath,
   installCrashReport,
   needsInstall,
   planCrashReport,
@@ -17,7 +19,7 @@ import { asPacemakerError } from "../../../pacemaker/nodes/nodeSet";
 import type { Warn } from "../../../common/reporter";
 import { PacemakerError, refusedChange } from "../../../common/errors";
 import { fullUnitName } from "../../../pacemaker/model/unit";
-import { effectiveDisruptionLimit } from "../../../engine/preview/disruption/error";
+import { effectiveDisruptionLimit } from "../../../engine/preview/disruption/violations";
 import { exceedsLimit } from "../../../engine/preview/effects";
 import { limitRolloutDisruption } from "../../files/lifecycle";
 import type { ClusterSession } from "../../../engine/session/clusterSession";

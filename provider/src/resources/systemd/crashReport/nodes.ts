@@ -1,15 +1,72 @@
 /** Compares, installs and removes the files of `reportCrashes` on every node. */
 import { PacemakerError } from "../../../common/errors";
 import { fullUnitName } from "../../../pacemaker/model/unit";
-import { onFailCommand } from "../../../pacemaker/pcs/onFail";
+import { onFailCommand, onFailShellFunction } from "../../../pacemaker/pcs/onFail";
 import { isFilesPlanEmpty, planFiles, type FilesPlan } from "../../../pacemaker/plan/files";
 import { inspectFilesOnAllNodes, type FilesNode } from "../../../engine/files/inspect";
 import { formatFailedCommands, rollOut } from "../../../engine/files/rollout";
 import { deleteFiles } from "../../../engine/files/script";
 import { systemctl } from "../../../pacemaker/systemd/inspect";
-import { crashReportFiles, dropInFolder } from "./dropIn";
-import { parseMainProcess, showMainProcessCommand, type MainProcess } from "./mainProcess";
 import type { ClusterSession } from "../../../engine/session/clusterSession";
+import type { DesiredFile } from "../../../pacemaker/model/files";
+import { readNodeScript } from "../../../common/nodeScripts";
+
+// Builds the systemd drop-in and the script that notify Pacemaker as soon as a service exits. The service can add
+// a script that runs before each start.
+
+/** The script is killed after this time, because systemd cannot start the unit again while the script runs. */
+const reportTimeoutSeconds = 10;
+
+const folderOfFullUnit = (fullUnit: string): string => `/etc/systemd/system/${fullUnit}.d`;
+
+/**
+ * Returns the file name without its extension. It contains the resource's id, so that if a unit moves to another
+ * resource, the old resource does not delete the new one's files.
+ */
+const baseName = (resource: string): string => `pulumi-pacemaker-${resource}`;
+
+export const dropInFolder = (unit: string): string => folderOfFullUnit(fullUnitName(unit));
+
+export const dropInPath = (resource: string, unit: string): string =>
+  `${dropInFolder(unit)}/${baseName(resource)}.conf`;
+
+/** The start goes on without the rest of the renewal after this time, because a start that times out has failed. */
+const renewalTimeoutSeconds = 5;
+
+/**
+ * Returns the scripts and the drop-in for a unit. The scripts come first, so that they exist before the drop-in
+ * refers to them.
+ */
+export function crashReportFiles({ service }: ClusterSession, resource: string, unit: string): DesiredFile[] {
+  const script = `${baseName(resource)}.sh`;
+  const renewal = `${baseName(resource)}.queue.sh`;
+  const setup = service.unit.setupOf(unit);
+  const header = `# Installed by pulumi-pacemaker for reportCrashes of ${resource}. Do not edit.`;
+  const dropIn = [
+    header,
+    "[Service]",
+    // Debian 12's Postfix unit turns GuessMainPID off. Unlike PIDFile, this setting does not depend on Postfix's
+    // queue_directory.
+    ...(setup === undefined ? [] : ["GuessMainPID=yes"]),
+    // "-" ignores a failure, and "+" runs the command as root outside the unit's sandbox. %n is the unit's name.
+    `ExecStopPost=-+/usr/bin/timeout -s KILL ${reportTimeoutSeconds} /bin/sh ${folderOfFullUnit("%n")}/${script} ${resource} %n`,
+    ...(setup === undefined
+      ? []
+      : [`ExecStartPre=-+/usr/bin/timeout ${renewalTimeoutSeconds} /bin/sh ${folderOfFullUnit("%n")}/${renewal}`]),
+  ];
+  const access = { owner: "root", group: "root", mode: "0644" };
+  return [
+    {
+      path: `${dropInFolder(unit)}/${script}`,
+      content: `${header}\n${onFailShellFunction()}\n${readNodeScript(__dirname, "report.sh")}`,
+      ...access,
+    },
+    ...(setup === undefined
+      ? []
+      : [{ path: `${dropInFolder(unit)}/${renewal}`, content: `${header}\n${setup.beforeStart}`, ...access }]),
+    { path: dropInPath(resource, unit), content: `${dropIn.join("\n")}\n`, ...access },
+  ];
+}
 
 export interface CrashReportTarget {
   readonly session: ClusterSession;
@@ -149,4 +206,41 @@ export async function removeCrashReport(
   const outcomes = await Promise.allSettled(nodes.map(removeFrom));
   const failure = outcomes.find((outcome) => outcome.status === "rejected");
   if (failure) throw failure.reason;
+}
+
+// Determines whether systemd knows the main process of a service. Without it, systemd does not notice a crash.
+
+/**
+ * Whether systemd tracks the main process of a unit.
+ *
+ * - `known`: systemd knows the process, or will at the next start.
+ * - `after-reload`: the unit was started without the drop-in, so systemd needs a reload to find its main process.
+ * - `unknown`: the unit stops only when its last process has exited.
+ * - `never`: the unit's state does not follow its processes at all.
+ */
+export type MainProcess = "known" | "after-reload" | "unknown" | "never";
+
+/** Returns the `systemctl show` command whose output `parseMainProcess` reads. */
+const showMainProcessCommand = (unit: string): string[] => [
+  systemctl,
+  "show",
+  "--property=Type,RemainAfterExit,GuessMainPID,PIDFile,MainPID,ActiveState",
+  "--",
+  fullUnitName(unit),
+];
+
+/**
+ * Classifies a unit from the output of `showMainProcessCommand`.
+ *
+ * @param canBeTracked whether the service has a command with which systemd finds the process
+ */
+function parseMainProcess(showOutput: string, canBeTracked: boolean): MainProcess {
+  const lines = new Set(showOutput.split("\n"));
+  if (lines.has("Type=oneshot")) return "never";
+  if (!lines.has("Type=forking")) return "known";
+  const isActiveWithoutMainPid = lines.has("ActiveState=active") && lines.has("MainPID=0");
+  if (canBeTracked) return isActiveWithoutMainPid ? "after-reload" : "known";
+  const cannotFindMainPid = lines.has("GuessMainPID=no") && !/^PIDFile=./m.test(showOutput);
+  if (cannotFindMainPid && lines.has("RemainAfterExit=yes")) return "never";
+  return cannotFindMainPid || isActiveWithoutMainPid ? "unknown" : "known";
 }
