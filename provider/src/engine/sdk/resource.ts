@@ -1,6 +1,5 @@
 /** Builds the base class of every resource class in the SDK. */
 import * as pulumi from "@pulumi/pulumi";
-import type * as pulumi from "@pulumi/pulumi";
 import type { Connection } from "../../common/connection";
 import { connectionInput, connectionSecrets, type ConnectionArgs } from "./connection";
 import { declareResource } from "./collectManifest";

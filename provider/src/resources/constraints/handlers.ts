@@ -186,7 +186,7 @@ type OrderInputs = z.output<typeof orderSchema>;
 
 export const orderConstraint = define()({
   name: "orderConstraint",
-  schema,
+  schema: orderSchema,
   ...constraintLifecycle<OrderInputs>("order"),
 });
 
