@@ -30,6 +30,7 @@ export default tseslint.config(
   { rules: { "no-restricted-syntax": ["error", spreadLiteral] } },
   {
     files: ["provider/src/{engine,resources,machines,mail}/**"],
+    ignores: ["provider/src/engine/sdk/**"],
     rules: {
       "no-restricted-syntax": [
         "error",
