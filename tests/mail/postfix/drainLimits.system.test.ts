@@ -6,13 +6,10 @@ import { test } from "node:test";
 import { ensurePython36 } from "../../../harness/tools/python36";
 import { parseCib } from "../../../provider/src/pacemaker/model/cib";
 import { networkAgents } from "../../../provider/src/pacemaker/model/networkMembers";
-import {
-  filelessAgents,
-  findBoundAddresses,
-  findDrainLimits,
-} from "../../../provider/src/mail/queues/model/drainLimits";
+import { filelessAgents, findBoundAddresses } from "../../../provider/src/mail/queues/model/drainLimits";
 import { primitive } from "../../cli/adopt/primitives";
 import { needsPython36 } from "../../node/node";
+import { findDrainLimits } from "../../../provider/src/mail/queues/model/drainTies";
 
 const queue = "/var/spool/postfix";
 const mount = (directory: string) => primitive("disk", "ocf:heartbeat:Filesystem", { options: { directory } });

@@ -15,11 +15,12 @@ import { isSameHost, type Queues } from "../queues/queues";
 import type { MailDiagnostic } from "./diagnostic";
 import { commandRemedy, inlineRemedy, type Remedy } from "../../common/finding";
 import type { Cib } from "../../pacemaker/model/cib";
-import { describeDrainLimits, findDrainLimits, visitCommands } from "../queues/model/drainLimits";
+import { describeDrainLimits, visitCommands } from "../queues/model/drainLimits";
 import { formatPostfixCommand } from "../model/instance";
 import { formatDrainCommand } from "../queues/strandedMail";
 import { quoteArgv } from "../../common/quote";
 import { restartCommand } from "./smtp";
+import { findDrainLimits } from "../queues/model/drainTies";
 
 /** @param deliveries the result of `readDeliveries` for the same queues */
 export function diagnoseDeliveries(

@@ -1,11 +1,11 @@
 /** Has each node try the fixed next hops of its Postfix. No message is sent. */
 import type { NodeClient } from "../../pacemaker/nodes/nodeSet";
 import { managedIpAddress } from "../../pacemaker/model/addresses";
-import { findDrainLimits } from "../queues/model/drainLimits";
 import { nextHopsProgram, type HopTrial } from "./model/nextHops";
 import { findPostfixStacks, type PostfixStack } from "../model/stacks";
 import { stableNodesOf, type ClusterView } from "./intake";
 import { callNodes } from "../../pacemaker/nodes/runProgram";
+import { findDrainLimits } from "../queues/model/drainTies";
 
 export interface StackTrials {
   readonly service: string;

@@ -14,7 +14,7 @@ import {
   type DrainOutput,
   type LogPosition,
 } from "./model/drain";
-import { visitCommands, findDrainLimits, type DrainLimit } from "./model/drainLimits";
+import { visitCommands, type DrainLimit } from "./model/drainLimits";
 import { findDrainServices, findPostfixResource } from "./model/drainServices";
 import { drainUnit, formatPostfixCommand } from "../model/instance";
 import { countQueuedMessages, toQueueCounts, type Queue, type QueueStatus } from "./model/queues";
@@ -24,6 +24,7 @@ import { poll } from "../../common/poll";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { printable, quoteOutput } from "../../common/toolOutput";
 import { mountDirectoryOf } from "../../pacemaker/model/mounts";
+import { findDrainLimits } from "./model/drainTies";
 
 export interface DrainResult extends DrainCount {
   readonly node: string;

@@ -1,13 +1,11 @@
 /** Finds what a passive node lacks for delivering mail as the active node does. */
 import { isIP } from "node:net";
-import type { Cib, Primitive } from "../../../pacemaker/model/cib";
+import type { Primitive } from "../../../pacemaker/model/cib";
 import { sameAddress } from "../../../pacemaker/model/network";
 import { isNetworkOnly } from "../../../pacemaker/model/networkMembers";
 import { expandReferences } from "../../configuration/model/expansion";
 import type { PostfixSetup } from "../../comparison/model/sync";
 import { mountDirectoryOf } from "../../../pacemaker/model/mounts";
-import { networkMembersIn, stackAgentOf } from "../../../pacemaker/model/stackAgents";
-import { findTiedIds } from "../../../pacemaker/model/ties";
 
 export const drainLimitKinds = ["storage", "route", "address", "relay"] as const;
 
@@ -84,9 +82,4 @@ export function findBoundAddresses(
 export function visitCommands(cib: Cib, service: string, node: string): [move: string, clear: string] {
   const resource = `--resource ${cib.primitives.get(service)?.group ?? service}`;
   return [`crm_resource --move ${resource} --node ${node}`, `crm_resource --clear ${resource} --node ${node}`];
-}
-
-export function findDrainLimits(cib: Cib, service: string, queueDirectory: string | undefined): DrainLimit[] {
-  const tied = [...findTiedIds(cib, service)].sort().flatMap((id) => cib.primitives.get(id) ?? []);
-  return drainLimitsAmong(tied, queueDirectory, networkMembersIn(stackAgentOf(cib, service, "drain")?.meta));
 }

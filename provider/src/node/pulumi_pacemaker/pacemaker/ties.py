@@ -1,4 +1,4 @@
-"""Finds the storage that the cluster ties to a Postfix, by the rule of `findDrainLimits` in drainLimits.ts."""
+"""Finds the storage that the cluster ties to a Postfix, by the rule of `findDrainLimits` in drainTies.ts."""
 
 import re
 from typing import List, Set
