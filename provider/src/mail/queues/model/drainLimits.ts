@@ -1,6 +1,6 @@
 /** Finds what a passive node lacks for delivering mail as the active node does. */
 import { isIP } from "node:net";
-import type { Primitive } from "../../../pacemaker/model/cib";
+import type { Cib, Primitive } from "../../../pacemaker/model/cib";
 import { sameAddress } from "../../../pacemaker/model/network";
 import { isNetworkOnly } from "../../../pacemaker/model/networkMembers";
 import { expandReferences } from "../../configuration/model/expansion";
