@@ -133,7 +133,7 @@ def main() -> int:
     mutations = Mutations()
     sys.meta_path.insert(0, mutations)
     options = ["-p", "no:terminal", "-p", "no:cacheprovider", "--capture=no", "--assert=plain"]
-    pytest.main([*options, *(f"tests/python/test_{one}.py" for one in TESTS)], plugins=[mutations])
+    pytest.main([*options, *(f"tests/node/test_{one}.py" for one in TESTS)], plugins=[mutations])
     if mutations.survivors is None:
         print("No operand was dropped, because the tests have not passed without a change.", file=sys.stderr)
         return 2

@@ -4,8 +4,8 @@ import { workingTreeFiles } from "../../harness/install";
 import { anchorsOf, pages, read } from "./pages";
 
 test("each page and heading that a message, a comment or a test names exists", async () => {
-  // A stored state keeps the text of the release that wrote it, and inputs.test.ts makes up a repository.
-  const files = (await workingTreeFiles()).filter((file) => !/\/golden\/.*\.json|scripts\/inputs\.test/.test(file));
+  // A stored state keeps the text of the release that wrote it.
+  const files = (await workingTreeFiles()).filter((file) => !/\/golden\/.*\.json/.test(file));
   const citations = files.flatMap((file) =>
     [...read(file).matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)].map(([, page, anchor]) => ({
       file,

@@ -64,7 +64,7 @@ suite("the result of a cluster test", () => {
   });
 
   const references: [string, string][] = [
-    [`read("docs/reference/cli.md")`, "docs/guide.md"],
+    [`read("docs/reference/cli.md")`, "docs/reference/cli.md"],
     [`read("README.md")`, "README.md"],
     ["read(`docs/${page}.md`)", "docs/reference/cli.md"],
     [`join(REPO, "docs", page)`, "docs/reference/cli.md"],

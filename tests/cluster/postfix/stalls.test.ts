@@ -1,4 +1,4 @@
-/** Mail that does not leave is reported, and a hung part is restarted. tests/postfix/stalls has the variants of the rules. */
+/** Mail that does not leave is reported, and a hung part is restarted. tests/mail/postfix/stalls has the variants of the rules. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab } from "../../../lab";
