@@ -58,7 +58,7 @@ test("the lint refuses a type from a higher floor, and one from a folder without
     "unlisted/c.ts": declaresType,
     "cli/d.ts": importsType("../unlisted/c"),
   });
-  assert.deepEqual(result, { fails: true, rules: ["floor-pacemaker", "folder-without-floor"] });
+  assert.deepEqual(result, { fails: true, rules: ["folder-without-floor", "floor-pacemaker"] });
 });
 
 test("the lint refuses a program that loads zod, and modules that import each other", () => {

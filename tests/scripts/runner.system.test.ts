@@ -13,7 +13,7 @@ import { summarize } from "../../harness/runner/summary";
 import { isCI } from "../../harness/runner/tally";
 
 suite("the selection of test files", () => {
-  const fast = ["tests/pcs/cib.test.ts", "tests/ssh/exec.test.ts"];
+  const fast = ["tests/pacemaker/pcs/cib.test.ts", "tests/ssh/exec.test.ts"];
   const rare = "tests/cluster/rare.test.ts";
   const files = [...fast, rare, ...STANDARD_CLUSTER_TESTS];
 
