@@ -83,7 +83,7 @@ for (const suite of onlyOn("bookworm"))
       const active = await activeNode(lab);
       await withoutErrors(async () => {
         const [begin, end] = [guide.take("Monthly updates"), guide.take("Monthly updates")];
-        assert.match(await guide.run(forNode(lab, active, begin)), /is in standby.* \d+ upgraded/s);
+        assert.match(await guide.run(forNode(lab, active, begin)), /is in standby.*\n\d+ upgraded/s);
         const other = pair.find((node) => node !== active)!;
         assert.match(await guide.run(forNode(lab, other, begin)), /no other node is available.*changed\.\n$/);
         assert.match(await guide.run(forNode(lab, active, end)), /It could take over/);
