@@ -1,7 +1,7 @@
 /** `waitForQuorum: false` on two nodes with an IPv4 and an IPv6 address. The soak draws the combinations of faults. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { banner, eventually, freshMachines, oneSuite, remembered, succeeded } from "../../../harness/cluster";
+import { banner, eventually, freshMachines, oneSuite, succeeded } from "../../../harness/cluster";
 import { underLoad } from "../../../harness/delivery/load";
 import { recipient } from "../../../harness/delivery/stack";
 import { Operations } from "../../../harness/life/operations";
@@ -33,7 +33,8 @@ const awaitHolders = (lab: Lab, ...nodes: string[]) =>
 
 async function awaitWhole(lab: Lab): Promise<string> {
   const look = async () => {
-    assert.ok(!(await remembered(lab)).includes("smtp_check_gate"));
+    // A node that has taken over keeps its score for a while, which would decide the next scenario.
+    for (const { name } of lab.nodes) assert.equal(await gateOf(lab, name), "");
     return assertWhole(lab);
   };
   return eventually("a whole cluster", look, 120);
