@@ -295,6 +295,10 @@ test(`a service network (${suite})`, async (t) => {
     await whole();
     assert.deepEqual(await stops(operations), []);
     assert.doesNotMatch(Object.values(await installedFiles(lab)).join(), /smtp_check\.(watcher|brief)/);
-    assert.deepEqual(await onEveryNode(lab, "cibadmin --query | grep smtp_check_network || :"), everywhere(lab, ""));
+    // Each daemon deletes its report after its next test of Postfix, for which the update does not wait.
+    await eventually("the reports to be deleted", async () => {
+      assert.deepEqual(await onEveryNode(lab, "cibadmin --query | grep smtp_check_network || :"), everywhere(lab, ""));
+      return true;
+    });
   });
 });
