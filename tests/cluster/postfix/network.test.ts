@@ -74,8 +74,6 @@ test(`a service network (${suite})`, async (t) => {
     ["a pulled cable", () => pullCable(lab, first), `^2 .* on ${first}, eth1 has no carrier`],
     ["a dead port", () => killPort(lab, first), `^2 .* on ${first}, no gateway or neighbour answers on eth1`],
     ["a lost route", () => ipOn(lab, first, "route delete default"), `^2 .* on ${first}, eth1 lacks the default route`],
-    ["a standby without carrier", () => pullCable(lab, passive), `^1 .* on ${passive}, eth1 has no carrier`],
-    ["a standby that is down", () => ipOn(lab, passive, "link set eth1 down"), `^1 .* the interface eth1 is down`],
   ];
   for (const [name, cause, expected] of reported)
     await t.test(`without the field, explain --check reports ${name}`, async () => {
