@@ -32,18 +32,18 @@ print(s.rcpt("${name}@lists.example")[0]); s.quit()`;
   await sh(lab, newNode, "postconf -X myorigin; rm /etc/mailname");
   await page.onAdminHost(`ssh-keygen -f ~/.ssh/known_hosts -R ${address}
     pulumi config rm --path 'pacemaker:connection.hostKeys["${address}"]'`);
-  const [adopt, edit] = page.block("Write the program").split("\n");
+  const adopt = page.block("Write the program").trim();
 
   await t.test("adopt reads the server once ssh has compared its fingerprint", async () => {
     assert.match(await page.onAdminHost(`${adopt} || :`), /the host key is unknown/);
     const [fingerprint] = /SHA256:\S+/.exec(await page.onMachine(oldServer, page.block(trust)))!;
     await page.onAdminHost(`printf '#!/bin/sh\\necho ${fingerprint}\\n' >~/paste; chmod +x ~/paste
       export SSH_ASKPASS=~/paste SSH_ASKPASS_REQUIRE=force\n${page.block(trust, 1)}`);
-    const listing = await page.onAdminHost(`${adopt} || echo "exit code $?"\n${edit}`);
+    const listing = await page.onAdminHost(`${adopt} || echo "exit code $?"`);
     assert.match(listing, new RegExp(`^- ${table}: .*#tables-that-a-program-maintains[^]*exit code 1`, "m"));
   });
 
-  await page.onAdminHost(`${page.block("Write the program", 1)}\npulumi up --yes --skip-preview --exclude '**SmtpStack**'
+  await page.onAdminHost(`pulumi up --yes --skip-preview --exclude '**SmtpStack**'
     pulumi up --yes --skip-preview`);
   assert.equal((await sh(lab, newNode, "cat /etc/mailname")).trim(), "example.org");
   assert.deepEqual(await replies("second"), ["550", "550"]);
