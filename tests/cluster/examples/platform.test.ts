@@ -123,10 +123,12 @@ test("a team's component, from its package to the nightly check", async (t) => {
     await stickiness("+01");
 
     await onNode(lab, "node-02", "postconf", "-e", "myhostname=other.example.org");
-    failedWith(await inLab(nightly), "no changes were expected", /smtp_postfix update/);
+    // Several parameters depend on this one, so its repair resets sessions.
+    failedWith(await inLab(nightly), "is not as declared on node-02", "PACEMAKER_MAX_DISRUPTION=restart");
     assert.equal(await state(), before);
 
-    succeeded(await inLab("pulumi up --stack production --refresh --yes --skip-preview"));
+    const repair = "pulumi up --stack production --refresh --yes --skip-preview";
+    succeeded(await inLab(`PACEMAKER_MAX_DISRUPTION=restart ${repair}`));
     assert.equal((await onNode(lab, "node-02", "postconf", "-h", "myhostname")).trim(), "mail.example.org");
   });
 
