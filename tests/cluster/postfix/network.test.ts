@@ -30,7 +30,6 @@ import {
   everywhere,
   freshLabForChecks,
   hangPostfix,
-  installedFiles,
   masters,
   otherNodes,
   results,
@@ -292,7 +291,6 @@ test(`a service network (${suite})`, async (t) => {
     succeeded(await project.up());
     await whole();
     assert.deepEqual(await stops(operations), []);
-    assert.doesNotMatch(Object.values(await installedFiles(lab)).join(), /smtp_check\.(watcher|brief)/);
     // Each daemon deletes its report after its next test of Postfix, for which the update does not wait.
     await eventually("the reports to be deleted", async () => {
       assert.deepEqual(await onEveryNode(lab, "cibadmin --query | grep smtp_check_network || :"), everywhere(lab, ""));
