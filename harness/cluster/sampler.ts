@@ -70,6 +70,8 @@ def address(text):
 def mount(folder):
     return lambda: any(line.split()[4] == folder for line in open("/proc/self/mountinfo"))
 def isMaster(pid, arguments):
+    # The Postfix of a trial has a network of its own, which no client reaches.
+    if os.readlink("/proc/%s/ns/net" % pid) != os.readlink("/proc/self/ns/net"): return False
     # "master -t" only asks whether one runs: the command "postfix" does so
     return os.readlink("/proc/%s/exe" % pid).endswith("/postfix/sbin/master") and b"-t" not in arguments.split(b"\\0")
 def isNginx(pid, arguments):
