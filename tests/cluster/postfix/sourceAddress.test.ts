@@ -72,7 +72,9 @@ for (const suite of bothSuites("bookworm"))
         lab.nodes.find(({ name }) => name === node)!,
       );
     const blip = async (promotes: 0 | 1, change: string) => {
-      await sh(lab, node, `sysctl net.ipv4.conf.all.promote_secondaries=${promotes}`);
+      // Either setting turns it on, and Debian 13 sets that of each interface.
+      const settings = ["all", serviceInterface].map((one) => `net.ipv4.conf.${one}.promote_secondaries=${promotes}`);
+      await sh(lab, node, `sysctl ${settings.join(" ")}`);
       const deletes = families.map((one) => `address delete ${withPrefix(one, own(one))} dev ${serviceInterface}`);
       const additions = deletes.map((line) => `${line.replace("delete", "add")} ${line.includes(":") ? "nodad" : ""}`);
       await ipOn(lab, node, ...deletes, change, ...additions, ...defaultRouting.map((one) => `route replace ${one}`));
