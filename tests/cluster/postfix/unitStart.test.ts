@@ -101,6 +101,20 @@ for (const { title, unit, ...options } of machines)
         assert.equal(isRefused, !expected);
       });
 
+    test("shares a port with another instance of Postfix, but not at the same address", async (t) => {
+      await shell(`mkdir -p /run/other/pid; cd /run/other; install -d -o postfix data
+        printf '%s\\n' queue_directory=/run/other data_directory=/run/other/data inet_protocols=ipv4 >main.cf
+        echo '2525 inet n - n - - smtpd' >master.cf; touch -d '1 hour ago' *.cf
+        "$(postconf -h daemon_directory)/master" -c /run/other -w`);
+      t.after(() => shell("kill $(cat /run/other/pid/master.pid)"));
+      const listenAt = (name: string) =>
+        tryOut(`set_ inet_interfaces=all; set_ -M '${name}/inet=${name} inet n - n - - smtpd'`);
+      assert.deepEqual(await listenAt("127.0.0.1:2525"), passed);
+      assert.equal(await starts(), true);
+      assert.equal((await listenAt("0.0.0.0:2525")).isRefused, true);
+      assert.equal((await listenAt("2525")).isRefused, true);
+    });
+
     test("runs a command of the operator with its variables, except for a change of a table", async () => {
       await withDropIn(
         `Environment=WORD=forbidden\nExecStartPre=/bin/sh -c '! grep -r \${WORD} ${folder}'`,

@@ -7,9 +7,9 @@ import subprocess
 from typing import Dict, List, Set, Tuple
 
 from pulumi_pacemaker.base.files import read_text
-from pulumi_pacemaker.base.owners import sockets_on
+from pulumi_pacemaker.base.owners import WILDCARDS, TcpSocket, sockets_on
 from pulumi_pacemaker.postfix.configuration import Configuration, items, ports_of
-from pulumi_pacemaker.postfix.needs import addresses_of
+from pulumi_pacemaker.postfix.needs import addresses_of, port_of
 from pulumi_pacemaker.trial import sandbox
 
 IP_FREEBIND = 15
@@ -40,15 +40,26 @@ def enter_with_addresses(addresses: Set[str]) -> None:
     subprocess.run(["ip", "-force", "-batch", "-"], input=batch, stderr=subprocess.DEVNULL, check=False)
 
 
-def listeners_on(ports: Set[int]) -> List[Tuple[str, int]]:
-    """The node's listeners, as ss spells their hosts."""
+def listeners_on(ports: Set[int]) -> List[Tuple[TcpSocket, int]]:
     with contextlib.suppress(FileNotFoundError):
-        return [(one.local_host, port) for port in ports for one in sockets_on(port) if one.is_listening]
+        return [(one, port) for port in ports for one in sockets_on(port) if one.is_listening]
     return []
 
 
+def bound_addresses(configuration: Configuration, hosts: Dict[str, Set[str]], port: int) -> Set[str]:
+    known = {**hosts, "all": set(WILDCARDS), "loopback-only": {"127.0.0.1", "::1"}}
+    names = [one.name for one in configuration.services if one.type == "inet" and port_of(one) == port]
+    lists = [name.rpartition(":")[0] or configuration.settings["inet_interfaces"] for name in names]
+    return {address for one in lists for host in items(one) for address in known.get(host.strip("[]"), ())}
+
+
+def is_obstacle(listener: TcpSocket, addresses: Set[str]) -> bool:
+    """Instances of Postfix can share a port. At the same address, clients would reach one of them by chance."""
+    return listener.local_host in addresses or all(one.name != "master" for one in listener.owners)
+
+
 def occupy(host: str, port: int) -> None:
-    """Listens until the process ends."""
+    """Listens until the process ends. The host is spelled as by ss."""
     is_ipv6 = host == "*" or ":" in host
     with contextlib.suppress(OSError), socket.socket(socket.AF_INET6 if is_ipv6 else socket.AF_INET) as one:
         one.setsockopt(socket.IPPROTO_IP, IP_FREEBIND, 1)
@@ -64,6 +75,7 @@ def enter_network(configuration: Configuration, own_ports: List[int]) -> Dict[st
     hosts = listening_hosts(configuration)
     listeners = listeners_on({port for port in ports_of(configuration) if port not in own_ports and port < 65536})
     enter_with_addresses({address for addresses in hosts.values() for address in addresses})
-    for host, port in listeners:
-        occupy(host, port)
+    for listener, port in listeners:
+        if is_obstacle(listener, bound_addresses(configuration, hosts, port)):
+            occupy(listener.local_host, port)
     return hosts
