@@ -210,7 +210,8 @@ test(`mail that does not leave (${suite})`, async (t) => {
     assert.equal(await addressNode(lab), node);
     relay.freeze(false);
     assert.deepEqual(await missingAfter(relay, [messageId], 120_000), []);
-    assert.equal(await sh(lab, node!, "systemctl list-units --plain --no-legend 'pulumi-pacemaker-*'"), "");
+    const units = await sh(lab, node!, "systemctl list-units --plain --no-legend 'pulumi-pacemaker-*'");
+    assert.deepEqual(units.match(/^\S+/gm), ["pulumi-pacemaker-smtp_agents.service"]);
     assert.match(await checkLine(lab), /^0 /);
   });
 
