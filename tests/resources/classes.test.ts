@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
-import { FloatingIp, LocationConstraint, Tag, type ConnectionArgs } from "../../provider/src";
+import { FloatingIp, LocationConstraint, PostfixConfiguration, Tag, type ConnectionArgs } from "../../provider/src";
 import { ManifestDecoder, resourceInfoOf } from "../../provider/src/engine/manifest/codec";
 
 /** Installs Pulumi's mocks, and returns a map that collects the inputs of each registered resource by name. */
@@ -52,6 +52,16 @@ for (const [way, connect] of Object.entries(ways))
       const { constraints } = manifestOf(registered.get(`${city}-web`)!);
       assert.deepEqual(constraints![`web ${way}`], [`${city}-not-03`]);
     }
+  });
+
+for (const [way, connect] of Object.entries(ways))
+  test(`a Postfix configuration carries the address at which a relay may serve; the connection is ${way}`, async () => {
+    const registered = startProgram();
+    const address = `relay ${way}`;
+    new PostfixConfiguration("postfix", { connection: connect(["203.0.113.11"]), service: "service", address });
+    new FloatingIp(address, { connection: connect(["203.0.113.11"]), ip: "203.0.113.25" });
+    await pulumi.runtime.disconnect();
+    assert.deepEqual(manifestOf(registered.get("postfix")!).exclusiveValues?.[address], ["203.0.113.25"]);
   });
 
 test("a second program in the same process inherits no declarations from the first", async () => {

@@ -5,7 +5,9 @@ import { describe, test } from "node:test";
 import { pendingMembership } from "../../provider/src/common/connection";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { unknownValue } from "../../provider/src/engine/lifecycle/schema";
-import { floatingIp, primitive } from "../support/provider";
+import { findNodeWithAddressOf } from "../../provider/src/engine/lifecycle/servingNode";
+import { sessionFor } from "../support/deployment";
+import { floatingIp, primitive, systemdResource } from "../support/provider";
 import { failed, type FakeNode } from "../pacemaker/transaction/fakeCluster";
 import { captureStderr } from "./captureStderr";
 
@@ -181,6 +183,16 @@ describe("a floating address is accepted", () => {
       stderr.text,
       /^(expected: web_ip: node-02 has \S+80 already\. The cluster takes it over there.*\n){4}$/,
     );
+  });
+
+  test("and its node is known to a part of its component that Pulumi checks first", async () => {
+    const { cluster, connection, inputs } = setUp();
+    for (const node of cluster.nodes) node.units.set("web", {});
+    const parts = [{ urn: "address", type: "floatingIp", inputs: inputs("192.0.2.80"), secretPaths: [] }];
+    const __component = { urn: "component", parts: JSON.stringify(parts), isComplete: true, hasFailed: false };
+    const first = { connection, resourceId: "web", monitorInterval: "30s", unit: "web", __component };
+    assert.deepEqual(reasons(await systemdResource.check({}, first)), []);
+    assert.equal(await findNodeWithAddressOf(sessionFor(connection), ["web_ip"]), "node-02");
   });
 
   test("without a query if the cluster has it already, also while its resource is replaced", async () => {

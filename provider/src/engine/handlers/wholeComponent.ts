@@ -55,6 +55,10 @@ async function checkIfAdopting(
   const isPreviewed = deployment.pulumi.previewWasShown();
   if (!parts[0]) return component.hasFailed && !isPreviewed ? [failedInputs] : [];
   const session = deployment.session(connectionOf(parts[0]));
+  for (const { type, inputs } of parts) {
+    const address = deployment.resourceTypes.get(type)!.networkAddress?.(inputs);
+    if (address) session.program.componentAddresses.set(String(inputs.resourceId), address);
+  }
   // The checks and the creates of the parts report a cluster that does not answer.
   const observation = session.nodes.isReached ? await observeShared(session).catch(() => undefined) : undefined;
   if (!observation) return [];

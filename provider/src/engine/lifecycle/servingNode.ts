@@ -50,12 +50,13 @@ export async function findNodeWithAddressOf(
   const addressesOf = (id: string): FloatingAddress[] => {
     const checked = program.checkedResources().filter(({ inputs }) => inputs.resourceId === id);
     const primitive = cib.primitives.get(id);
+    if (checked.length > 0) return checked.flatMap(({ type, inputs }) => type.networkAddress?.(inputs) ?? []);
+    // Pulumi may check the address after the resource that asks.
     return [
-      ...checked.flatMap(({ type, inputs }) => type.networkAddress?.(inputs) ?? []),
-      // Pulumi may check the address after the resource that asks.
-      ...(checked.length > 0 ? [] : (program.exclusiveValuesOf(id) ?? [])).flatMap((ip) => (isIP(ip) ? { ip } : [])),
-      ...(primitive && checked.length === 0 ? [floatingAddressOf(primitive) ?? []].flat() : []),
-    ];
+      program.componentAddresses.get(id),
+      ...(program.exclusiveValuesOf(id) ?? []).filter((ip) => isIP(ip)).map((ip) => ({ ip })),
+      primitive && floatingAddressOf(primitive),
+    ].flatMap((address) => address ?? []);
   };
   for (const address of ids.flatMap(addressesOf)) {
     const node = await findAddressNode(session, address);

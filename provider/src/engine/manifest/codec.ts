@@ -57,6 +57,10 @@ export interface ComponentPart {
   readonly secretPaths: NonNullable<ResourceInfo["secretPaths"]>;
 }
 
+/** A rollout of files needs the program's addresses, to find a node that serves clients before the cluster manages it. */
+export const needsExclusiveValues = ({ exclusiveInput, managesFiles }: Declaration["traits"]): boolean =>
+  exclusiveInput !== undefined || managesFiles === true;
+
 /**
  * Selects what the handlers of one resource need, even if Pulumi calls them before it has checked any other resource.
  *
@@ -75,7 +79,7 @@ export function excerptFor(
   return {
     limits,
     outline: manifest.outline,
-    ...(traits.exclusiveInput && { exclusiveValues }),
+    ...(needsExclusiveValues(traits) && { exclusiveValues }),
     ...(traits.waitsForConstraints && hasConstraints && { constraints }),
     ...(declaredIds.length > 0 && { declaredIds }),
     // A constraint needs the inventory to decide whether it is deleted together with its resources.

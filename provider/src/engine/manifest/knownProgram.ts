@@ -2,6 +2,7 @@
 import type { ManifestExcerpt } from "./codec";
 import type { Inputs } from "./inputs";
 import { describeResource, type Inventory, type Manifest } from "./manifest";
+import type { FloatingAddress } from "../../pacemaker/model/addresses";
 import type { Outline, ProgramOutline } from "../../pacemaker/model/outline";
 import type { TypeDescription } from "./typeFacts";
 
@@ -57,6 +58,8 @@ export class KnownProgram {
   private readonly foreign = new Set<string>();
   /** By id: the former name of the stack, which the object's mark has until its resource is updated. */
   readonly formerStacks = new Map<string, string>();
+  /** By id: the addresses of a new component. The manifest lacks one that is an Output, or that the plugin declares. */
+  readonly componentAddresses = new Map<string, FloatingAddress>();
 
   /** @param original for a shadow session, what the real session knows. A dry run may cover only some of the resources. */
   constructor(readonly original?: KnownProgram) {}

@@ -1,7 +1,7 @@
 /** Collects the resources that a program declares, and computes the hidden inputs that describe them to the provider. */
 import * as pulumi from "@pulumi/pulumi";
 import { haveCommonHost, type Connection } from "../../common/connection";
-import { encodeManifest, excerptFor, type ResourceInfo } from "../manifest/codec";
+import { encodeManifest, excerptFor, needsExclusiveValues, type ResourceInfo } from "../manifest/codec";
 import { buildManifest, type Declaration, type Manifest } from "../manifest/manifest";
 import { outlineProgram, type ProgramOutline } from "../../pacemaker/model/outline";
 import { connectionSource, type ConnectionArgs } from "./connection";
@@ -145,7 +145,7 @@ class ProgramRun {
   private async waitForHosts({ traits }: Declaration): Promise<void> {
     const contributes = (other: Declaration): boolean =>
       other.maxDisruption !== undefined ||
-      (traits.exclusiveInput !== undefined && other.exclusiveValue !== undefined) ||
+      (needsExclusiveValues(traits) && other.exclusiveValue !== undefined) ||
       (traits.waitsForConstraints === true && other.constrains.length + other.tags.length > 0);
     const pending = this.entries
       .filter(({ cluster, declaration }) => !cluster.hosts && declaration.id !== undefined && contributes(declaration))
