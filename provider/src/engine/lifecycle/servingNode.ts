@@ -51,7 +51,7 @@ export async function findNodeWithAddressOf(
     const checked = program.checkedResources().filter(({ inputs }) => inputs.resourceId === id);
     const primitive = cib.primitives.get(id);
     if (checked.length > 0) return checked.flatMap(({ type, inputs }) => type.networkAddress?.(inputs) ?? []);
-    // Pulumi may check the address after the resource that asks.
+    // Pulumi has not called `check` for this resource yet, so its address comes from the program or from the CIB.
     return [
       program.componentAddresses.get(id),
       ...(program.exclusiveValuesOf(id) ?? []).filter((ip) => isIP(ip)).map((ip) => ({ ip })),

@@ -57,7 +57,10 @@ export interface ComponentPart {
   readonly secretPaths: NonNullable<ResourceInfo["secretPaths"]>;
 }
 
-/** A rollout of files needs the program's addresses, to find a node that serves clients before the cluster manages it. */
+/**
+ * Whether a resource carries the list of the program's addresses and units. A resource that manages files needs the
+ * addresses to find the node that already serves clients at one of them, although Pacemaker does not manage it yet.
+ */
 export const needsExclusiveValues = ({ exclusiveInput, managesFiles }: Declaration["traits"]): boolean =>
   exclusiveInput !== undefined || managesFiles === true;
 

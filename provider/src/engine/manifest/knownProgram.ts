@@ -58,7 +58,10 @@ export class KnownProgram {
   private readonly foreign = new Set<string>();
   /** By id: the former name of the stack, which the object's mark has until its resource is updated. */
   readonly formerStacks = new Map<string, string>();
-  /** By id: the addresses of a new component. The manifest lacks one that is an Output, or that the plugin declares. */
+  /**
+   * By resource id: the floating addresses of a component that is being created. `exclusiveValues` may lack them until
+   * Pulumi has checked their resources, if `ip` is an Output or the program is in another language.
+   */
   readonly componentAddresses = new Map<string, FloatingAddress>();
 
   /** @param original for a shadow session, what the real session knows. A dry run may cover only some of the resources. */
