@@ -3,6 +3,8 @@
  * Some messages stay in the queue through all of them.
  */
 import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, failedWith, oneSuite, succeeded } from "../../harness/cluster";
 import { testLabName } from "../../harness/cluster/labs";
@@ -37,6 +39,7 @@ test(`the routine of examples/replicated-mail (${suite})`, async (t) => {
   t.after(() => labDown(name));
   const { lab } = await openMachines({ name, suite }, console.log);
   const project = await replicatedMailProject(t, lab);
+  cpSync(lab.privateKeyPath, join(project.env.HOME!, ".ssh/id_ed25519"));
   succeeded(await update(project));
   const first = await waitRedundant(lab);
   const held = await sendMessages(lab, 10);
