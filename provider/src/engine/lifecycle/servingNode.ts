@@ -51,7 +51,7 @@ export async function findNodeWithAddressOf(
     const checked = program.checkedResources().filter(({ inputs }) => inputs.resourceId === id);
     const primitive = cib.primitives.get(id);
     if (checked.length > 0) return checked.flatMap(({ type, inputs }) => type.networkAddress?.(inputs) ?? []);
-    // Pulumi has not called `check` for this resource yet, so its address comes from the program or from the CIB.
+    // Pulumi has not checked the resource `id` yet. Look up its floating address in the program and in the CIB.
     return [
       program.componentAddresses.get(id),
       ...(program.exclusiveValuesOf(id) ?? []).filter((ip) => isIP(ip)).map((ip) => ({ ip })),
